@@ -8,25 +8,25 @@ import { dayMs } from "../src/lib/iso-time.ts";
 import { logIndex, term } from "../src/lib/units.ts";
 import type { LogEntry } from "../src/replication/log/port.ts";
 import { maintainArchive } from "../src/storage/archive/maintenance/maintain-archive.ts";
-import { CopyOutput } from "../src/storage/archive/objects/full-copy.ts";
+import { FullCopyWriter } from "../src/storage/archive/objects/full-copy.ts";
 import { MemoryObjects } from "../src/storage/archive/objects/objects.test-support.ts";
 import { ArchiveFailure, type MarketObjects } from "../src/storage/archive/objects/objects.ts";
-import { keyBefore, segmentsFolder } from "../src/storage/archive/objects/segment.ts";
+import { keyBeforeSegment, segmentsFolder } from "../src/storage/archive/objects/segment.ts";
 import { Shipper, type ShipperHost } from "../src/storage/archive/shipping/shipper.ts";
 import type { BackupOutput } from "../src/storage/backup/backup-writer.ts";
 import { ChunkEncoder } from "../src/storage/backup/chunks.ts";
-import type { Origin } from "../src/storage/backup/metadata.ts";
+import type { MarketOrigin } from "../src/storage/backup/metadata.ts";
 
 const [orderMs, entriesPerSegment, keepDays, maintenanceMs, keysPerPage] = [250, 5, 7, 15 * 60_000, 1_000];
 const replicas = [0, 1, 2];
-const month = { PUT: 0, GET: 0, DELETE: 0, LIST: 0, "listed keys": 0 };
+const requestsPerMonth = { PUT: 0, GET: 0, DELETE: 0, LIST: 0, "listed keys": 0 };
 const now = (): number => Date.now();
 const lastIndex = (): number => Math.floor(now() / orderMs);
 
-/** Wraps the archive's object store to count its requests in `month`, extrapolated from a run of `runMs` to 30 days. */
+/** Wraps the archive's object store to count its requests in `requestsPerMonth`, extrapolated from a run of `runMs` to 30 days. */
 function withRequestCounting(objects: MarketObjects, runMs: number): MarketObjects {
-  const count = (name: keyof typeof month): MarketObjects => {
-    month[name] += (30 * dayMs) / runMs;
+  const count = (name: keyof typeof requestsPerMonth): MarketObjects => {
+    requestsPerMonth[name] += (30 * dayMs) / runMs;
     return objects;
   };
   return {
@@ -48,7 +48,7 @@ function withRequestCounting(objects: MarketObjects, runMs: number): MarketObjec
   };
 }
 
-async function ship(runMs: number): Promise<void> {
+async function runLogShipping(runMs: number): Promise<void> {
   const objects = withRequestCounting(new MemoryObjects(), runMs);
   const entries: LogEntry[] = [];
   const read = async (from: number): Promise<LogEntry[]> => entries.slice(from - 1);
@@ -78,7 +78,7 @@ async function ship(runMs: number): Promise<void> {
  * Creates a fake archive whose list of log segments is computed from the clock. Reading a segment fails as if it had
  * been pruned: that counts as one request, like a real read, but needs no decoding.
  */
-function growingArchive(): MarketObjects {
+function createGrowingArchive(): MarketObjects {
   const others = new MemoryObjects();
   const missing = new ArchiveFailure("pruned", undefined, "missing");
   const indexIn = (key: string): number => Number(/\d{16}/.exec(key)?.[0] ?? 0);
@@ -94,26 +94,33 @@ function growingArchive(): MarketObjects {
       if (folder !== segmentsFolder) return yield* others.list(folder, after);
       const from = Math.ceil(Math.max(pruned + 1, indexIn(after)) / entriesPerSegment) * entriesPerSegment;
       for (let last = from, end = lastIndex(); last <= end; last += entriesPerSegment)
-        yield `${keyBefore(last)}-${last - entriesPerSegment + 1}-${last * orderMs}-0000000000000000.gz`;
+        yield `${keyBeforeSegment(last)}-${last - entriesPerSegment + 1}-${last * orderMs}-0000000000000000.gz`;
     },
   };
 }
 
-async function takeBackup(output: BackupOutput): Promise<{ readonly index: number }> {
+async function writeFakeBackup(output: BackupOutput): Promise<{ readonly index: number }> {
   const encoder = new ChunkEncoder();
   await output.write(encoder.begin());
   await output.write(encoder.chunk({ kind: "end", bytes: new Uint8Array(1) }));
   return { index: lastIndex() };
 }
 
-async function maintain(runMs: number): Promise<void> {
-  const archive = growingArchive();
+async function runMaintenance(runMs: number): Promise<void> {
+  const archive = createGrowingArchive();
   for (let day = 0; day <= keepDays; day++) {
-    const output = new CopyOutput(archive);
-    await output.finish((await takeBackup(output)).index);
+    const output = new FullCopyWriter(archive);
+    await output.finish((await writeFakeBackup(output)).index);
     mock.timers.tick(day < keepDays ? dayMs : dayMs / 2);
   }
-  const common = { notes: new MemoryObjects(), folder: "", origin: {} as Origin, keepDays, now, takeBackup };
+  const common = {
+    notes: new MemoryObjects(),
+    folder: "",
+    origin: {} as MarketOrigin,
+    keepDays,
+    now,
+    takeBackup: writeFakeBackup,
+  };
   const round = async (objects: MarketObjects): Promise<void> => {
     mock.timers.tick(maintenanceMs);
     for (const id of replicas)
@@ -131,7 +138,7 @@ async function maintain(runMs: number): Promise<void> {
 }
 
 mock.timers.enable({ apis: ["Date"] });
-await ship(10 * 60_000);
-await maintain(dayMs);
-for (const [name, count] of Object.entries(month))
+await runLogShipping(10 * 60_000);
+await runMaintenance(dayMs);
+for (const [name, count] of Object.entries(requestsPerMonth))
   process.stdout.write(`${name.padEnd(12)}${count.toLocaleString("en").padStart(14)}\n`);

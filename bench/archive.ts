@@ -10,20 +10,20 @@ import { parseArgs } from "node:util";
 import { Market } from "../lab/harness/market.ts";
 import { bazaar } from "../lab/harness/processes.ts";
 import { present } from "../src/lib/assert.ts";
-import { caughtUp } from "../test/processes/archive.test-support.ts";
-import { ordersOf } from "../test/proof/large-market.ts";
+import { waitUntilArchiveCaughtUp } from "../test/processes/archive.test-support.ts";
+import { countOrders } from "../test/proof/large-market.ts";
 import { requireWrk } from "./load.ts";
 import { formatInteger, formatSignificant } from "./numbers.ts";
 import { processorTime, processTree } from "./processes.ts";
 import { formatMedianAndRange } from "./report.ts";
-import { batches, itemCount, unitsPerItem } from "./workload.ts";
-import { closedLoop, keyedOrders, type Workload, waitUntilStored } from "./works.ts";
+import { buildBatchRequests, itemCount, unitsPerItem } from "./workload.ts";
+import { closedLoop, measureKeyedOrders, type Workload, waitUntilStored } from "./works.ts";
 
 const { values } = parseArgs({
   options: { orders: { type: "string", default: "5000000" }, rounds: { type: "string", default: "5" } },
 });
 const roundSeconds = 4;
-const batchWorkload = closedLoop({ requests: batches(500), connections: 4 });
+const batchWorkload = closedLoop({ requests: buildBatchRequests(500), connections: 4 });
 const items = Array.from({ length: itemCount }, (_, i) => ({
   name: `item ${i}`,
   priceMinor: 100,
@@ -37,14 +37,14 @@ function processorSeconds(market: Market): number {
 }
 
 /** Measures the processor time per order of all the market's processes, in microseconds. */
-async function costOf(market: Market, work: Workload["measure"]): Promise<number> {
-  const [orders, seconds] = [await ordersOf(market), processorSeconds(market)];
+async function measureMicrosecondsPerOrder(market: Market, work: Workload["measure"]): Promise<number> {
+  const [orders, seconds] = [await countOrders(market), processorSeconds(market)];
   await work({ url: market.url, parts: async () => new Map(), close: async () => {} }, roundSeconds);
   await waitUntilStored(market);
-  return ((processorSeconds(market) - seconds) * 1e6) / ((await ordersOf(market)) - orders);
+  return ((processorSeconds(market) - seconds) * 1e6) / ((await countOrders(market)) - orders);
 }
 
-async function compare(
+async function printArchiveOverhead(
   name: string,
   work: Workload["measure"],
   plain: Market,
@@ -52,7 +52,10 @@ async function compare(
 ): Promise<void> {
   const rounds: (readonly [number, number])[] = [];
   for (let i = 0; i <= Number(values.rounds); i++)
-    rounds.push([await costOf(plain, work), await costOf(archived, work)]);
+    rounds.push([
+      await measureMicrosecondsPerOrder(plain, work),
+      await measureMicrosecondsPerOrder(archived, work),
+    ]);
   // The first round is a warm-up, so its result is dropped.
   const of = (value: (without: number, kept: number) => number): number[] =>
     rounds.slice(1).map(([a, b]) => value(a, b));
@@ -71,9 +74,9 @@ async function compare(
   );
 }
 
-async function timeRestore(name: string, market: Market, archive: string): Promise<void> {
-  await caughtUp(market);
-  const orders = await ordersOf(market);
+async function printRestoreTime(name: string, market: Market, archive: string): Promise<void> {
+  await waitUntilArchiveCaughtUp(market);
+  const orders = await countOrders(market);
   await market.stop();
   const bytes = globSync(join(archive, "**/*")).reduce((sum, path) => sum + statSync(path).size, 0);
   const began = performance.now();
@@ -92,14 +95,15 @@ try {
   const [first, second] = [marketWithoutArchive.file("archive-1"), marketWithoutArchive.file("archive-2")];
   const archived = await Market.start({ definition, words: ["--archive", first] });
   try {
-    await caughtUp(archived);
-    await compare("orders with keys", keyedOrders, marketWithoutArchive, archived);
-    await compare("orders in batches", batchWorkload, marketWithoutArchive, archived);
+    await waitUntilArchiveCaughtUp(archived);
+    await printArchiveOverhead("orders with keys", measureKeyedOrders, marketWithoutArchive, archived);
+    await printArchiveOverhead("orders in batches", batchWorkload, marketWithoutArchive, archived);
     await marketWithoutArchive.stop();
-    while ((await ordersOf(archived)) < Number(values.orders)) await costOf(archived, batchWorkload);
-    await timeRestore("from the archived log", archived, first);
+    while ((await countOrders(archived)) < Number(values.orders))
+      await measureMicrosecondsPerOrder(archived, batchWorkload);
+    await printRestoreTime("from the archived log", archived, first);
     await archived.up({ words: ["--archive", second] });
-    await timeRestore("from a full copy", archived, second);
+    await printRestoreTime("from a full copy", archived, second);
   } finally {
     await archived.close();
   }

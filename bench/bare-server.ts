@@ -18,28 +18,28 @@ interface Order {
 }
 
 const stock = new Map<number, number>();
-let orders = 0;
-const item = JSON.stringify({ data: { id: 1, name: "item 1", priceMinor: 100, quantity: 1_000_000 } });
-let reply: { readonly headers: string[]; readonly body: string } = {
-  headers: ["content-type", "application/json; charset=utf-8", "content-length", `${item.length}`],
-  body: item,
+let orderCount = 0;
+const itemJson = JSON.stringify({ data: { id: 1, name: "item 1", priceMinor: 100, quantity: 1_000_000 } });
+let replyToGet: { readonly headers: string[]; readonly body: string } = {
+  headers: ["content-type", "application/json; charset=utf-8", "content-length", `${itemJson.length}`],
+  body: itemJson,
 };
 
-function place({ type, lines }: Order): object {
+function placeOrder({ type, lines }: Order): object {
   const [line] = lines;
   const change = type === "sell" ? line.quantity : -line.quantity;
   stock.set(line.id, (stock.get(line.id) ?? 0) + change);
-  return { data: { order_number: orders++, type, lines } };
+  return { data: { order_number: orderCount++, type, lines } };
 }
 
-function take(request: IncomingMessage, response: ServerResponse): void {
+function handleOrderRequest(request: IncomingMessage, response: ServerResponse): void {
   const chunks: Buffer[] = [];
   request.on("data", (chunk: Buffer) => chunks.push(chunk));
   request.on("end", () => {
     const sent = JSON.parse(Buffer.concat(chunks).toString()) as
       | Order
       | { readonly orders: readonly Order[] };
-    const body = JSON.stringify("orders" in sent ? { data: sent.orders.map(place) } : place(sent));
+    const body = JSON.stringify("orders" in sent ? { data: sent.orders.map(placeOrder) } : placeOrder(sent));
     response.writeHead(200, {
       "content-type": "application/json; charset=utf-8",
       "content-length": Buffer.byteLength(body),
@@ -49,13 +49,13 @@ function take(request: IncomingMessage, response: ServerResponse): void {
 }
 
 const server = createServer((request, response) => {
-  if (request.method === "POST") return take(request, response);
-  response.writeHead(200, reply.headers);
-  response.end(reply.body, "latin1");
+  if (request.method === "POST") return handleOrderRequest(request, response);
+  response.writeHead(200, replyToGet.headers);
+  response.end(replyToGet.body, "latin1");
   return undefined;
 });
 process.on("message", ({ headers, body }: BareReply) => {
-  reply = { headers: [...headers], body };
+  replyToGet = { headers: [...headers], body };
   process.send?.({ replies: true });
 });
 server.listen(0, "127.0.0.1", () => {

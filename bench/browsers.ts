@@ -11,8 +11,8 @@
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, createSecureContext } from "node:tls";
-import { buyerToken } from "../lab/harness/buyer-token.ts";
-import { pollRequest, preflight } from "./page-requests.ts";
+import { createBuyerToken } from "../lab/harness/buyer-token.ts";
+import { pollRequest, preflightRequest } from "./page-requests.ts";
 
 export interface CrowdOptions {
   readonly port: number;
@@ -50,7 +50,7 @@ const growthLimits = { buyers: 600, share: 0.05 } as const;
 const inFlightMax = 2_000;
 /** No buyer joins while this many requests are unanswered. */
 const inFlightMaxForJoining = 32;
-const lateMs = 3_000;
+const replyDeadlineMs = 3_000;
 const tickMs = 5;
 
 interface Buyer {
@@ -67,23 +67,23 @@ interface Buyer {
 
 const { port, secret, ca, seconds } = JSON.parse(process.argv[2] ?? "") as CrowdOptions;
 const secureContext = ca === undefined ? undefined : createSecureContext({ ca });
-const buffer = Buffer.alloc(16_384);
-const counts = { buyers: 0, polls: 0, demand: 0, connections: 0, errors: 0 };
-const dueByTick = new Map<number, Buyer[]>();
+const readBuffer = Buffer.alloc(16_384);
+const crowdCounts = { buyers: 0, polls: 0, demand: 0, connections: 0, errors: 0 };
+const buyersDueByTick = new Map<number, Buyer[]>();
 let [nextTick, inFlight] = [0, 0];
 
-function open(buyer: Buyer): Socket {
-  counts.connections++;
+function openConnection(buyer: Buyer): Socket {
+  crowdCounts.connections++;
   let isUsed = false;
   // On loopback, a short reply arrives in one read, so no reassembly is needed.
   const callback = (bytes: number): boolean => {
     isUsed = true;
-    handleReply(buyer, buffer.toString("latin1", 0, bytes));
+    handleReply(buyer, readBuffer.toString("latin1", 0, bytes));
     return true;
   };
   // Each buyer connects from a different loopback address, because a single address would run out of ports.
   const localAddress = `127.${1 + (buyer.number >> 16)}.${(buyer.number >> 8) & 255}.${buyer.number & 255}`;
-  const options = { host: "127.0.0.1", port, localAddress, onread: { buffer, callback } };
+  const options = { host: "127.0.0.1", port, localAddress, onread: { buffer: readBuffer, callback } };
   const socket = secureContext
     ? connectTls({ ...options, secureContext, servername: "localhost" })
     : connect(options);
@@ -93,52 +93,52 @@ function open(buyer: Buyer): Socket {
     buyer.socket = undefined;
     if (buyer.awaits === undefined) return;
     // A browser retries a request if the server closed the keep-alive connection just as the request was sent.
-    if (isUsed) send(buyer, buyer.awaits);
+    if (isUsed) sendRequest(buyer, buyer.awaits);
     else handleReply(buyer, "");
   });
 }
 
-function send(buyer: Buyer, what: "preflight" | "poll"): void {
+function sendRequest(buyer: Buyer, what: "preflight" | "poll"): void {
   buyer.awaits = what;
-  buyer.socket ??= open(buyer);
+  buyer.socket ??= openConnection(buyer);
   buyer.socket.write(
-    what === "poll" ? pollRequest(buyer.token, JSON.stringify({ ticket: buyer.ticket })) : preflight,
+    what === "poll" ? pollRequest(buyer.token, JSON.stringify({ ticket: buyer.ticket })) : preflightRequest,
     "latin1",
   );
 }
 
 function handleReply(buyer: Buyer, reply: string): void {
-  const isGood = reply.startsWith("HTTP/1.1 200") && performance.now() < buyer.dueMs + lateMs;
+  const isGood = reply.startsWith("HTTP/1.1 200") && performance.now() < buyer.dueMs + replyDeadlineMs;
   if (!isGood || reply.includes("Connection: close")) {
     buyer.socket?.destroy();
     buyer.socket = undefined;
   }
   if (isGood && buyer.awaits === "preflight") {
-    send(buyer, "poll");
+    sendRequest(buyer, "poll");
     return;
   }
   buyer.awaits = undefined;
   inFlight--;
-  counts[isGood ? "polls" : "errors"]++;
+  crowdCounts[isGood ? "polls" : "errors"]++;
   if (!isGood) return;
   const { data } = JSON.parse(reply.slice(reply.indexOf("\r\n\r\n"))) as {
     data: { ticket: string; retryIn: number };
   };
   buyer.ticket = data.ticket;
-  counts.demand += 1 / data.retryIn - buyer.demand;
+  crowdCounts.demand += 1 / data.retryIn - buyer.demand;
   buyer.demand = 1 / data.retryIn;
   buyer.dueMs = performance.now() + 1_000 * data.retryIn;
   const tick = Math.ceil(buyer.dueMs / tickMs);
-  if (dueByTick.get(tick)?.push(buyer) === undefined) dueByTick.set(tick, [buyer]);
+  if (buyersDueByTick.get(tick)?.push(buyer) === undefined) buyersDueByTick.set(tick, [buyer]);
 }
 
-function visit(buyer: Buyer): void {
+function startPoll(buyer: Buyer): void {
   if (inFlight >= inFlightMax) {
-    counts.errors++;
+    crowdCounts.errors++;
     return;
   }
   inFlight++;
-  send(buyer, buyer.hasSentPreflight ? "poll" : "preflight");
+  sendRequest(buyer, buyer.hasSentPreflight ? "poll" : "preflight");
   buyer.hasSentPreflight = true;
 }
 
@@ -159,8 +159,8 @@ function joinThroughShop(buyer: Buyer): void {
 }
 
 function newBuyer(): Buyer {
-  const number = counts.buyers++;
-  const token = buyerToken(secret, `browser-${number}`, Date.now() + 3_600_000);
+  const number = crowdCounts.buyers++;
+  const token = createBuyerToken(secret, `browser-${number}`, Date.now() + 3_600_000);
   return {
     token,
     number,
@@ -176,14 +176,14 @@ function newBuyer(): Buyer {
 /**
  * Sends each buyer's polls when they are due. About every millisecond, it yields the seconds since the previous yield.
  */
-async function* play(durationSeconds: number): AsyncGenerator<number> {
+async function* sendDuePolls(durationSeconds: number): AsyncGenerator<number> {
   let nowMs = performance.now();
   for (const endMs = nowMs + 1_000 * durationSeconds; nowMs < endMs; await sleep(1)) {
     const lastMs = nowMs;
     nowMs = performance.now();
     for (; nextTick <= nowMs / tickMs; nextTick++) {
-      dueByTick.get(nextTick)?.forEach(visit);
-      dueByTick.delete(nextTick);
+      buyersDueByTick.get(nextTick)?.forEach(startPoll);
+      buyersDueByTick.delete(nextTick);
     }
     yield (nowMs - lastMs) / 1_000;
   }
@@ -191,29 +191,32 @@ async function* play(durationSeconds: number): AsyncGenerator<number> {
 
 async function rampUpCrowd(): Promise<void> {
   // With TLS, a crowd must not grow faster than this machine can complete its handshakes.
-  const join = secureContext ? visit : joinThroughShop;
+  const join = secureContext ? startPoll : joinThroughShop;
   let allowed = 0;
-  for await (const passed of play(rampUpLimits.times * seconds)) {
-    if (counts.buyers >= rampUpLimits.buyers) return;
+  for await (const passed of sendDuePolls(rampUpLimits.times * seconds)) {
+    if (crowdCounts.buyers >= rampUpLimits.buyers) return;
     allowed = Math.min(
       inFlightMaxForJoining,
-      allowed + passed * Math.max(growthLimits.buyers, growthLimits.share * counts.buyers),
+      allowed + passed * Math.max(growthLimits.buyers, growthLimits.share * crowdCounts.buyers),
     );
     for (; allowed >= 1 && inFlight < inFlightMaxForJoining; allowed--) join(newBuyer());
   }
 }
 
-async function measure(): Promise<void> {
-  Object.assign(counts, { polls: 0, connections: 0 });
+async function measureCrowd(): Promise<void> {
+  Object.assign(crowdCounts, { polls: 0, connections: 0 });
   let needed = 0;
-  for await (const passed of play(seconds)) {
-    needed += passed * counts.demand;
-    while (inFlight < inFlightMaxForJoining && counts.polls + inFlight < needed) visit(newBuyer());
+  for await (const passed of sendDuePolls(seconds)) {
+    needed += passed * crowdCounts.demand;
+    while (inFlight < inFlightMaxForJoining && crowdCounts.polls + inFlight < needed) startPoll(newBuyer());
   }
 }
 
 process.once("disconnect", () => process.exit(0));
 await rampUpCrowd();
 process.send?.({ hasGathered: true });
-await measure();
-process.send?.({ ...counts, buyers: counts.buyers - counts.errors - inFlight } satisfies CrowdResult);
+await measureCrowd();
+process.send?.({
+  ...crowdCounts,
+  buyers: crowdCounts.buyers - crowdCounts.errors - inFlight,
+} satisfies CrowdResult);

@@ -10,8 +10,8 @@
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { Market } from "../lab/harness/market.ts";
-import { ordersOf } from "../test/proof/large-market.ts";
-import { cyclingScript, type Load, measure, requireWrk } from "./load.ts";
+import { countOrders } from "../test/proof/large-market.ts";
+import { buildCyclingScript, type Load, requireWrk, runWrk } from "./load.ts";
 import { formatInteger, median } from "./numbers.ts";
 import { formatMedianAndRange } from "./report.ts";
 import { waitUntilStored } from "./works.ts";
@@ -25,20 +25,20 @@ const { values } = parseArgs({
 });
 const initialOrders = Number(values.orders);
 const seconds = Number(values.seconds);
-const customers = 10_000;
+const customerCount = 10_000;
 /** Small enough that a front-end submits a batch without splitting it, with or without customer names. */
 const ordersPerBatch = 500;
 const fillSeconds = 5;
 const rounds = 5;
 const roundSeconds = Math.ceil(seconds / rounds);
 
-interface Cost {
+interface OrderCost {
   readonly ordersPerSecond: number;
   /** The bytes per order that all three replicas together write to disk. */
   readonly bytesPerOrder: number;
 }
 
-async function bytesWritten(market: Market): Promise<number> {
+async function readReplicaBytesWritten(market: Market): Promise<number> {
   const { processes } = await market.status();
   let bytes = 0;
   for (const { pid, role } of processes) {
@@ -49,15 +49,15 @@ async function bytesWritten(market: Market): Promise<number> {
 }
 
 /** The number of different request bodies that the load generator cycles through. */
-const bodiesMax = 200;
+const distinctBatchCount = 200;
 
 /**
  * Builds a `wrk` script that posts batches of orders. `fields` is a Lua expression for each order's extra JSON fields,
  * and may use `n`, the order's running number.
  */
-function namedBatches(orders: number, fields: string): string {
-  return cyclingScript(`
-  for batch = 1, ${bodiesMax} do
+function buildBatchScript(orders: number, fields: string): string {
+  return buildCyclingScript(`
+  for batch = 1, ${distinctBatchCount} do
     local lines = {}
     for i = 1, ${orders} do
       local n = batch * 7919 + i * 31
@@ -68,64 +68,65 @@ function namedBatches(orders: number, fields: string): string {
   end`);
 }
 
-function loadOf({ url }: Market, fields: string, forSeconds: number): Load {
+function buildBatchLoad({ url }: Market, fields: string, forSeconds: number): Load {
   return {
     url: `${url}/orders/batch`,
     connections: 4,
-    script: namedBatches(ordersPerBatch, fields),
+    script: buildBatchScript(ordersPerBatch, fields),
     seconds: forSeconds,
   };
 }
 
-async function costOf(market: Market, fields: string): Promise<Cost> {
-  const [ordersBefore, bytesBefore] = [await ordersOf(market), await bytesWritten(market)];
-  const { errors } = await measure(loadOf(market, fields, roundSeconds));
+async function measureOrderCost(market: Market, fields: string): Promise<OrderCost> {
+  const [ordersBefore, bytesBefore] = [await countOrders(market), await readReplicaBytesWritten(market)];
+  const { errors } = await runWrk(buildBatchLoad(market, fields, roundSeconds));
   // Wait for the replicas' background writes, so that they count for this market and do not slow down the next one.
   const storing = await waitUntilStored(market);
-  const placed = (await ordersOf(market)) - ordersBefore;
+  const placed = (await countOrders(market)) - ordersBefore;
   if (errors > 0) console.error(`${errors} batches were refused or lost`);
   return {
     ordersPerSecond: placed / (roundSeconds + storing.seconds),
-    bytesPerOrder: ((await bytesWritten(market)) - bytesBefore) / placed,
+    bytesPerOrder: ((await readReplicaBytesWritten(market)) - bytesBefore) / placed,
   };
 }
 
 await requireWrk();
 
-const kinds = [
+const orderVariants = [
   { name: "without a name", fields: '""' },
   {
-    name: `of ${formatInteger(customers)} returning customers`,
-    fields: `',"customer":"customer ' .. n % ${customers} .. '"'`,
+    name: `of ${formatInteger(customerCount)} returning customers`,
+    fields: `',"customer":"customer ' .. n % ${customerCount} .. '"'`,
   },
   { name: "with references", fields: `',"reference":"reference ' .. n .. '"'` },
 ];
 console.log(
   `batches of ${formatInteger(ordersPerBatch)} to a market of ${formatInteger(initialOrders)} orders, for ${seconds} s`,
 );
-const runs: {
+const marketRuns: {
   readonly name: string;
   readonly fields: string;
   readonly market: Market;
-  readonly costs: Cost[];
+  readonly costs: OrderCost[];
 }[] = [];
 try {
-  for (const { name, fields } of values["skip-references"] ? kinds.slice(0, -1) : kinds) {
+  for (const { name, fields } of values["skip-references"] ? orderVariants.slice(0, -1) : orderVariants) {
     const market = await Market.start();
-    runs.push({ name, fields, market, costs: [] });
-    while ((await ordersOf(market)) < initialOrders) await measure(loadOf(market, fields, fillSeconds));
+    marketRuns.push({ name, fields, market, costs: [] });
+    while ((await countOrders(market)) < initialOrders)
+      await runWrk(buildBatchLoad(market, fields, fillSeconds));
     await waitUntilStored(market);
   }
   for (let i = 0; i < rounds; i++)
-    for (const { market, fields, costs } of runs) costs.push(await costOf(market, fields));
-  for (const { name, costs } of runs) {
+    for (const { market, fields, costs } of marketRuns) costs.push(await measureOrderCost(market, fields));
+  for (const { name, costs } of marketRuns) {
     const rates = costs.map(({ ordersPerSecond }) => ordersPerSecond);
-    const ratios = rates.map((rate, i) => rate / (runs[0]?.costs[i]?.ordersPerSecond ?? Number.NaN));
+    const ratios = rates.map((rate, i) => rate / (marketRuns[0]?.costs[i]?.ordersPerSecond ?? Number.NaN));
     const bytes = median(costs.map(({ bytesPerOrder }) => bytesPerOrder));
     console.log(
       `orders ${name.padEnd(32)} ${formatInteger(median(rates))}/s  ${formatMedianAndRange(ratios)}  ${formatInteger(bytes)} bytes written for each`,
     );
   }
 } finally {
-  for (const { market } of runs) await market.close();
+  for (const { market } of marketRuns) await market.close();
 }

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { compare, type HeadlineRow, headlineTable } from "./headline-table.ts";
-import type { Result } from "./measurement.ts";
+import { buildComparisons, type HeadlineRow, headlineTable } from "./headline-table.ts";
+import type { BenchmarkResult } from "./measurement.ts";
 import { writePages } from "./pages.ts";
 import { ratioPlot } from "./ratio-plot.ts";
 
@@ -12,25 +12,29 @@ import { ratioPlot } from "./ratio-plot.ts";
  * Builds a fake benchmark result in which each round lasts two seconds, and each operation takes 100 µs of processor
  * time.
  */
-const result = (system: string, p50Ms: number, ...operationsOfRounds: readonly number[]): Result => {
+const fakeResult = (
+  system: string,
+  p50Ms: number,
+  ...operationsOfRounds: readonly number[]
+): BenchmarkResult => {
   const parts = [{ part: "node", userUs: 60, systemUs: 40, memoryMiB: 2_560 }];
   const samples = operationsOfRounds.map((operations, round) => {
     return { round, operations, seconds: 2, p50Ms, p99Ms: 90, errors: 0, parts, clientUs: 0, othersShare: 0 };
   });
   return { group: "shop", work: "orders", system, samples };
 };
-const results = [result("ours", 40, 800, 1_200, 2_000), result("theirs", 10, 400, 200, 500)];
-const row = (shows: HeadlineRow["shows"], peer?: string): HeadlineRow => {
+const results = [fakeResult("ours", 40, 800, 1_200, 2_000), fakeResult("theirs", 10, 400, 200, 500)];
+const headlineRow = (shows: HeadlineRow["shows"], peer?: string): HeadlineRow => {
   return { name: shows, title: shows, work: "orders", system: "ours", shows, ...(peer && { peer }) };
 };
 const rows = [
-  row("rate", "theirs"),
-  row("latency", "theirs"),
-  row("start"),
-  row("processor"),
-  row("rate", "failed"),
+  headlineRow("rate", "theirs"),
+  headlineRow("latency", "theirs"),
+  headlineRow("start"),
+  headlineRow("processor"),
+  headlineRow("rate", "failed"),
 ];
-const comparisons = compare(rows, results);
+const comparisons = buildComparisons(rows, results);
 const table = headlineTable(comparisons, { date: "2026-12-23", commit: "abc", rounds: 3, seconds: 2 });
 
 test("a row of the results table shows both systems' results and their median ratio, and is omitted if the baseline was not measured", () => {

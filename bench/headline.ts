@@ -2,67 +2,67 @@
 import type { HeadlineRow } from "./headline-table.ts";
 import { queueSystems, shopSystems } from "./scenarios.ts";
 
-const ours = shopSystems.ours.name;
-const sqlite = shopSystems.sqlite.name;
-const untuned = shopSystems.untuned.name;
-const standalone = shopSystems.standalone.name;
-const postgres = shopSystems.postgres.name;
+const bazaarName = shopSystems.ours.name;
+const tunedSqliteName = shopSystems.sqlite.name;
+const untunedSqliteName = shopSystems.untuned.name;
+const standaloneName = shopSystems.standalone.name;
+const postgresName = shopSystems.postgres.name;
 
 export const headline: readonly HeadlineRow[] = [
   {
     name: "vs-sqlite",
     title: "orders, 3 copies",
     work: "shop-orders",
-    system: ours,
-    peer: sqlite,
+    system: bazaarName,
+    peer: tunedSqliteName,
     shows: "rate",
   },
   {
     name: "vs-default-sqlite",
     title: "orders, 3 copies",
     work: "shop-orders",
-    system: ours,
-    peer: untuned,
+    system: bazaarName,
+    peer: untunedSqliteName,
     shows: "rate",
   },
   {
     name: "crowd",
     title: "3 copies, 512 connections",
     work: "shop-512",
-    system: ours,
-    peer: untuned,
+    system: bazaarName,
+    peer: untunedSqliteName,
     shows: "rate",
   },
   {
     name: "standalone",
     title: "orders, standalone",
     work: "shop-orders",
-    system: standalone,
-    peer: untuned,
+    system: standaloneName,
+    peer: untunedSqliteName,
     shows: "rate",
   },
   {
     name: "one-copy",
     title: "orders, standalone",
     work: "shop-orders",
-    system: standalone,
-    peer: sqlite,
+    system: standaloneName,
+    peer: tunedSqliteName,
     shows: "rate",
   },
   {
     name: "vs-postgres",
     title: "orders, 3 copies",
     work: "shop-orders",
-    system: ours,
-    peer: postgres,
+    system: bazaarName,
+    peer: postgresName,
     shows: "rate",
   },
   {
     name: "sale",
     title: "confirmed holds on one item",
     work: "hot-holds",
-    system: ours,
-    peer: postgres,
+    system: bazaarName,
+    peer: postgresName,
     shows: "rate",
   },
   {
@@ -103,24 +103,24 @@ export const headline: readonly HeadlineRow[] = [
     name: "alone",
     title: "one order at a time",
     work: "shop-alone",
-    system: ours,
-    peer: sqlite,
+    system: bazaarName,
+    peer: tunedSqliteName,
     shows: "rate",
   },
   {
     name: "standalone-alone",
     title: "one at a time, standalone",
     work: "shop-alone",
-    system: standalone,
-    peer: untuned,
+    system: standaloneName,
+    peer: untunedSqliteName,
     shows: "rate",
   },
   {
     name: "cold",
     title: "the first 2 s, of the warm rate",
     work: "shop-cold",
-    system: ours,
-    peer: ours,
+    system: bazaarName,
+    peer: bazaarName,
     peerWork: "shop-orders",
     shows: "rate",
   },
@@ -137,7 +137,7 @@ export const headline: readonly HeadlineRow[] = [
     name: "network",
     title: "an order over 20 ms of network",
     work: "shop-distant",
-    system: ours,
+    system: bazaarName,
     peer: shopSystems.noCache.name,
     shows: "latency",
   },
@@ -145,7 +145,7 @@ export const headline: readonly HeadlineRow[] = [
     name: "vs-bare",
     title: "reads of any item",
     work: "shop-reads",
-    system: ours,
+    system: bazaarName,
     peer: shopSystems.bare.name,
     shows: "rate",
   },
@@ -154,15 +154,15 @@ export const headline: readonly HeadlineRow[] = [
     title: "orders, log on etcd",
     work: "shop-orders",
     system: shopSystems.onEtcd.name,
-    peer: ours,
+    peer: bazaarName,
     shows: "rate",
   },
   {
     name: "in-batches",
     title: "orders in batches of 1,000",
     work: "bulk-batches",
-    system: ours,
-    peer: sqlite,
+    system: bazaarName,
+    peer: tunedSqliteName,
     shows: "rate",
   },
   {
@@ -176,17 +176,17 @@ export const headline: readonly HeadlineRow[] = [
     name: "standalone-memory",
     title: "memory, standalone",
     work: "started",
-    system: standalone,
-    peer: ours,
+    system: standaloneName,
+    peer: bazaarName,
     shows: "memory",
   },
   {
     name: "standalone-start",
     title: "time to ready, standalone",
     work: "start",
-    system: standalone,
-    peer: ours,
+    system: standaloneName,
+    peer: bazaarName,
     shows: "time",
   },
-  { name: "at-rest", title: "at rest", work: "idle", system: ours, shows: "processor" },
+  { name: "at-rest", title: "at rest", work: "idle", system: bazaarName, shows: "processor" },
 ];

@@ -7,7 +7,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { TemporaryDirectory } from "./temporary-directory.ts";
-import type { Request } from "./workload.ts";
+import type { BenchmarkRequest } from "./workload.ts";
 
 const execFileAsync = promisify(execFile);
 
@@ -43,11 +43,11 @@ export async function requireWrk(): Promise<void> {
   }
 }
 
-export async function measure({ url, connections, seconds, script }: Load): Promise<LoadResult> {
+export async function runWrk({ url, connections, seconds, script }: Load): Promise<LoadResult> {
   const directory = new TemporaryDirectory("load");
   try {
     const file = join(directory.path, "load.lua");
-    await writeFile(file, `${script}\n${reportScript}`);
+    await writeFile(file, `${script}\n${luaReportScript}`);
     const load = ["-t1", `-c${connections}`, `-d${seconds}s`, "--latency", "-s", file, url];
     const { stdout } = await execFileAsync("wrk", load);
     const line = stdout.split("\n").find((text) => text.startsWith("measured "));
@@ -58,7 +58,7 @@ export async function measure({ url, connections, seconds, script }: Load): Prom
   }
 }
 
-const reportScript = `
+const luaReportScript = `
 local loadThread
 setup = function(thread) loadThread = thread end
 done = function(summary, latency, requests)
@@ -71,7 +71,7 @@ done = function(summary, latency, requests)
 end`;
 
 /** Lua helpers shared by the scripts. Call `add` only from `init`: before that, wrk does not know the Host header. */
-const preamble = `
+const luaPreamble = `
 local requests, n = {}, 0
 local function add(method, path, body)
   local headers = {["Content-Type"] = body and "application/json", Host = wrk.headers["Host"]}
@@ -83,13 +83,14 @@ request = function()
 end`;
 
 /** Builds a `wrk` script that cycles through requests. `calls` is Lua that adds each one with `add(method, path, body)`. */
-export const cyclingScript = (calls: string): string => `${preamble}\ninit = function(args)\n${calls}\nend`;
+export const buildCyclingScript = (calls: string): string =>
+  `${luaPreamble}\ninit = function(args)\n${calls}\nend`;
 
 /** Builds a `wrk` script that cycles through these requests. */
-export function wrkScript(requests: readonly Request[]): string {
+export function wrkScript(requests: readonly BenchmarkRequest[]): string {
   const calls = requests.map(({ method, path, body }) => {
     const text = body === undefined ? "nil" : `[==[${body}]==]`;
     return `  add("${method}", "${path}", ${text})`;
   });
-  return cyclingScript(calls.join("\n"));
+  return buildCyclingScript(calls.join("\n"));
 }

@@ -25,7 +25,7 @@ export interface RoleUsage {
   readonly memoryMiB: number;
 }
 
-export interface Sample extends Measurement {
+export interface RoundSample extends Measurement {
   readonly round: number;
   readonly parts: readonly RoleUsage[];
   /** The load generator's own processor time per operation, in microseconds. */
@@ -38,9 +38,9 @@ export interface Sample extends Measurement {
 }
 
 /** The results of one workload on one system, for all rounds. */
-export interface Result {
+export interface BenchmarkResult {
   readonly group: string;
   readonly work: string;
   readonly system: string;
-  readonly samples: readonly Sample[];
+  readonly samples: readonly RoundSample[];
 }

@@ -7,9 +7,9 @@ import { memoryMiB, processorTime, processTree } from "./processes.ts";
 
 /** A batch that times out is sent again with the same idempotency key, up to this many attempts in total. */
 const attemptsMax = 6;
-const parts = Array.from({ length: 20 }, (_, i) => ({ name: `Part ${i}`, price: 1, quantity: 1e9 }));
-const items = [...parts, { name: "Box", price: 1, uses: parts.map(({ name }) => ({ name })) }];
-const loads = [
+const bundleParts = Array.from({ length: 20 }, (_, i) => ({ name: `Part ${i}`, price: 1, quantity: 1e9 }));
+const items = [...bundleParts, { name: "Box", price: 1, uses: bundleParts.map(({ name }) => ({ name })) }];
+const batchScenarios = [
   { name: "3,800 orders of 47 plain lines", id: 1, count: 3_800, clients: 2 },
   // A front-end admits only one batch of this size at a time.
   { name: "2,330 orders of 47 bundles with 20 uses", id: items.length, count: 2_330, clients: 1 },
@@ -18,15 +18,16 @@ const loads = [
 
 const market = await Market.start({ definition: { name: "boxes", resource: "goods", items } });
 const pids = processTree(present(market.supervisor.pid, "a pid"));
-const memory = (): number => Math.round(memoryMiB(pids));
-const seconds = (): number => processorTime(pids).userSeconds + processorTime(pids).systemSeconds;
-let peak = 0;
-const sampler = setInterval(() => {
-  peak = Math.max(peak, memory());
+const marketMemoryMiB = (): number => Math.round(memoryMiB(pids));
+const marketProcessorSeconds = (): number =>
+  processorTime(pids).userSeconds + processorTime(pids).systemSeconds;
+let peakMemoryMiB = 0;
+const memorySampler = setInterval(() => {
+  peakMemoryMiB = Math.max(peakMemoryMiB, marketMemoryMiB());
 }, 500);
 try {
-  console.log(`at rest: ${memory()} MiB`);
-  for (const { name, id, count, clients } of loads) {
+  console.log(`at rest: ${marketMemoryMiB()} MiB`);
+  for (const { name, id, count, clients } of batchScenarios) {
     const body = { orders: new Array(count).fill({ lines: new Array(47).fill({ id, quantity: 1 }) }) };
     const client = async (): Promise<void> => {
       const key = randomUUID();
@@ -37,13 +38,15 @@ try {
         if (placed === count || reply.status === 413) return;
       }
     };
-    const before = seconds();
-    peak = memory();
+    const before = marketProcessorSeconds();
+    peakMemoryMiB = marketMemoryMiB();
     await Promise.all(Array.from({ length: clients }, client));
     await market.untilHealthy();
-    console.log(`${name}: ${peak} MiB, ${Math.round(seconds() - before)} s of processor time`);
+    console.log(
+      `${name}: ${peakMemoryMiB} MiB, ${Math.round(marketProcessorSeconds() - before)} s of processor time`,
+    );
   }
 } finally {
-  clearInterval(sampler);
+  clearInterval(memorySampler);
   await market.close();
 }

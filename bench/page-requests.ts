@@ -5,7 +5,7 @@ import { shopOrigin } from "./workload.ts";
 
 export const queuePath = "/sales/drop/queue";
 
-const browserFields = [
+const browserHeaders = [
   "Host: localhost",
   "Connection: keep-alive",
   "User-Agent: Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36",
@@ -19,11 +19,11 @@ const browserFields = [
   "Accept-Language: en-US,en;q=0.9",
 ].join("\r\n");
 
-export const preflight = `OPTIONS ${queuePath} HTTP/1.1\r\n${browserFields}\r\nAccess-Control-Request-Method: POST\r\nAccess-Control-Request-Headers: authorization,content-type\r\n\r\n`;
+export const preflightRequest = `OPTIONS ${queuePath} HTTP/1.1\r\n${browserHeaders}\r\nAccess-Control-Request-Method: POST\r\nAccess-Control-Request-Headers: authorization,content-type\r\n\r\n`;
 
 /** Builds a browser's poll request or, without a token, the shorter request of a shop's server. */
 export function pollRequest(token: string | undefined, body: string, length = `${body.length}`): string {
   const fields =
-    token === undefined ? "Host: localhost" : `Authorization: Bearer ${token}\r\n${browserFields}`;
+    token === undefined ? "Host: localhost" : `Authorization: Bearer ${token}\r\n${browserHeaders}`;
   return `POST ${queuePath} HTTP/1.1\r\nContent-Length: ${length}\r\nContent-Type: application/json\r\n${fields}\r\n\r\n${body}`;
 }

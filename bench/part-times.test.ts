@@ -1,19 +1,36 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { timeByPart } from "./part-times.ts";
+import { sumProcessorTimeByRole } from "./part-times.ts";
 
-const time = (seconds: number) => ({ userSeconds: seconds, systemSeconds: seconds / 2 });
-const reading = (pid: number, part: string, seconds: number) => ({ pid, part, ...time(seconds) });
+const processorTimeOf = (seconds: number) => ({ userSeconds: seconds, systemSeconds: seconds / 2 });
+const processReading = (pid: number, part: string, seconds: number) => ({
+  pid,
+  part,
+  ...processorTimeOf(seconds),
+});
 
 test("when the leader changes during a measurement, each process's processor time is counted under its new role", () => {
-  const before = [reading(1, "followers", 10), reading(2, "leader", 30), reading(3, "followers", 12)];
-  const after = [reading(1, "followers", 12), reading(2, "followers", 34), reading(3, "leader", 20)];
-  assert.deepEqual(Object.fromEntries(timeByPart(before, after)), { followers: time(6), leader: time(8) });
+  const before = [
+    processReading(1, "followers", 10),
+    processReading(2, "leader", 30),
+    processReading(3, "followers", 12),
+  ];
+  const after = [
+    processReading(1, "followers", 12),
+    processReading(2, "followers", 34),
+    processReading(3, "leader", 20),
+  ];
+  assert.deepEqual(Object.fromEntries(sumProcessorTimeByRole(before, after)), {
+    followers: processorTimeOf(6),
+    leader: processorTimeOf(8),
+  });
 });
 
 test("a measurement counts only the processor time used since it began, even if child processes exit or start meanwhile", () => {
-  const before = [reading(1, "postgres", 2), reading(2, "postgres", 10)];
+  const before = [processReading(1, "postgres", 2), processReading(2, "postgres", 10)];
   // The parent's time now includes the 14 seconds of its exited child.
-  const after = [reading(1, "postgres", 16), reading(3, "postgres", 6)];
-  assert.deepEqual(Object.fromEntries(timeByPart(before, after)), { postgres: time(10) });
+  const after = [processReading(1, "postgres", 16), processReading(3, "postgres", 6)];
+  assert.deepEqual(Object.fromEntries(sumProcessorTimeByRole(before, after)), {
+    postgres: processorTimeOf(10),
+  });
 });

@@ -7,7 +7,7 @@ export interface ProcessReading extends ProcessorTime {
   readonly part: string;
 }
 
-export function readTimes(parts: ReadonlyMap<string, readonly number[]>): readonly ProcessReading[] {
+export function readProcessorTimes(parts: ReadonlyMap<string, readonly number[]>): readonly ProcessReading[] {
   return [...parts].flatMap(([part, pids]) => pids.map((pid) => ({ pid, part, ...processorTime([pid]) })));
 }
 
@@ -16,7 +16,7 @@ export function readTimes(parts: ReadonlyMap<string, readonly number[]>): readon
  * have become the leader. Linux adds an exited process's time to its parent's, so the split by role is only right if
  * parent and child have the same role, as in PostgreSQL. The total is always right.
  */
-export function timeByPart(
+export function sumProcessorTimeByRole(
   before: readonly ProcessReading[],
   after: readonly ProcessReading[],
 ): ReadonlyMap<string, ProcessorTime> {

@@ -25,7 +25,11 @@ interface HeapUsage {
  * Sends a DevTools command to a page or worker through the browser's own session, because Playwright opens no DevTools
  * session for a worker.
  */
-async function relay<Result>(devtools: CDPSession, sessionId: string, method: string): Promise<Result> {
+async function sendDevtoolsCommand<Result>(
+  devtools: CDPSession,
+  sessionId: string,
+  method: string,
+): Promise<Result> {
   const { promise, resolve, reject } = Promise.withResolvers<Result>();
   const receive = ({ message }: { readonly message: string }): void => {
     const { id, result, error } = JSON.parse(message);
@@ -41,13 +45,13 @@ async function relay<Result>(devtools: CDPSession, sessionId: string, method: st
 }
 
 /** Collects garbage, then returns the memory (heap and array buffers) of the page and of its worker as text. */
-async function memoryText(devtools: CDPSession): Promise<string> {
+async function describeMemoryUse(devtools: CDPSession): Promise<string> {
   const { targetInfos } = await devtools.send("Target.getTargets");
   const parts: string[] = [];
   for (const { targetId, type } of targetInfos.filter((each) => ["page", "worker"].includes(each.type))) {
     const { sessionId } = await devtools.send("Target.attachToTarget", { targetId, flatten: false });
-    await relay(devtools, sessionId, "HeapProfiler.collectGarbage");
-    const { usedSize, backingStorageSize } = await relay<HeapUsage>(
+    await sendDevtoolsCommand(devtools, sessionId, "HeapProfiler.collectGarbage");
+    const { usedSize, backingStorageSize } = await sendDevtoolsCommand<HeapUsage>(
       devtools,
       sessionId,
       "Runtime.getHeapUsage",
@@ -77,13 +81,13 @@ async function measureFirstOrder(page: Page, address: string): Promise<void> {
 async function measureCrowd(page: Page, devtools: CDPSession, minutes: number): Promise<void> {
   const simulatedMs = async (): Promise<number> =>
     1_000 * Number.parseFloat((await page.locator("#clock").textContent()) ?? "");
-  console.log(`before the crowd: ${await memoryText(devtools)}`);
+  console.log(`before the crowd: ${await describeMemoryUse(devtools)}`);
   await page.getByLabel("Crowd").selectOption("5");
   for (let minute = 1; minute <= minutes; minute++) {
     const [simulated, real] = [await simulatedMs(), performance.now()];
     await setTimeout(60_000);
     const pace = ((await simulatedMs()) - simulated) / (performance.now() - real);
-    console.log(`minute ${minute}: ${pace.toFixed(2)} of real time, ${await memoryText(devtools)}`);
+    console.log(`minute ${minute}: ${pace.toFixed(2)} of real time, ${await describeMemoryUse(devtools)}`);
   }
   console.log((await page.locator(".promise, [role=alert]").allInnerTexts()).join("\n"));
 }

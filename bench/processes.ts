@@ -13,7 +13,7 @@ const ticksPerSecond = 100;
 /**
  * Reads /proc/PID/stat, and returns its fields starting with the third. Returns `undefined` if the process has exited.
  */
-function statOf(pid: number): readonly string[] | undefined {
+function readStatFields(pid: number): readonly string[] | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
     return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
@@ -26,7 +26,7 @@ function statOf(pid: number): readonly string[] | undefined {
 export function processTree(root: number): readonly number[] {
   const children = new Map<number, number[]>();
   for (const name of readdirSync("/proc")) {
-    const parent = /^\d+$/.test(name) ? statOf(Number(name))?.[1] : undefined;
+    const parent = /^\d+$/.test(name) ? readStatFields(Number(name))?.[1] : undefined;
     if (parent === undefined) continue;
     const siblings = children.get(Number(parent));
     if (siblings === undefined) children.set(Number(parent), [Number(name)]);
@@ -41,7 +41,7 @@ export function processTree(root: number): readonly number[] {
 export function processorTime(pids: readonly number[]): ProcessorTime {
   let [user, system] = [0, 0];
   for (const pid of pids) {
-    const fields = statOf(pid) ?? [];
+    const fields = readStatFields(pid) ?? [];
     user += Number(fields[11] ?? 0) + Number(fields[13] ?? 0);
     system += Number(fields[12] ?? 0) + Number(fields[14] ?? 0);
   }
@@ -65,7 +65,7 @@ export function memoryMiB(pids: readonly number[]): number {
 /**
  * Returns the busy and total time of all processors since boot. Time stolen by other virtual machines counts as busy.
  */
-export function machineTime(): { readonly busySeconds: number; readonly totalSeconds: number } {
+export function readMachineProcessorTime(): { readonly busySeconds: number; readonly totalSeconds: number } {
   const line = readFileSync("/proc/stat", "latin1").split("\n", 1)[0] ?? "";
   // The columns are user, nice, system, idle, iowait, irq, softirq and steal.
   const ticks = line.trim().split(/\s+/).slice(1, 9).map(Number);

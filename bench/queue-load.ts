@@ -7,7 +7,7 @@ import https from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { buyerToken } from "../lab/harness/buyer-token.ts";
+import { createBuyerToken } from "../lab/harness/buyer-token.ts";
 import type { MarketOptions } from "../lab/harness/market.ts";
 import { IdempotencyKeys } from "../src/api/http/writes/idempotency-keys.ts";
 import { issueTicket, readTicket } from "../src/api/routes/waiting-room/ticket.ts";
@@ -16,7 +16,7 @@ import { readSecret } from "../src/processes/supervisor/data-directory/data-dire
 import type { CrowdOptions, CrowdResult } from "./browsers.ts";
 import { pollRequest, queuePath } from "./page-requests.ts";
 import { startProgram } from "./program.ts";
-import { bazaar, type Server, type System } from "./servers.ts";
+import { type BenchmarkSystem, bazaarSystem, type Server } from "./servers.ts";
 import { TemporaryDirectory } from "./temporary-directory.ts";
 import { shopOrigin } from "./workload.ts";
 import { scriptedLoop, type Workload } from "./works.ts";
@@ -25,14 +25,14 @@ const tokenLifetimeMs = 3_600_000;
 /**
  * More buyers than a front-end's token cache holds, so that every poll's token must be verified, as in a large crowd.
  */
-const pollingBuyers = 110_000;
+const pollingBuyerCount = 110_000;
 const checkoutEveryMs = 50;
 const warmUpCheckouts = 100;
 
 /**
  * Posts a JSON body, and resolves to the reply's `data`. It uses a keep-alive connection, or a fresh one if `isNew`.
  */
-async function post(
+async function postJson(
   { url, ca }: Server,
   path: string,
   token: string | undefined,
@@ -66,7 +66,7 @@ export function bazaarWithSale(
   name: string,
   kind: "open" | "shop" | "tls",
   options: MarketOptions = {},
-): System {
+): BenchmarkSystem {
   const start = async (): Promise<Server> => {
     const token = randomUUID();
     const directory = new TemporaryDirectory("sale");
@@ -84,12 +84,12 @@ export function bazaarWithSale(
         execFileSync("openssl", [...request.split(" "), "-keyout", key, "-out", cert], { stdio: "ignore" });
         words.push("--tls-cert", cert, "--tls-key", key);
       }
-      started = await bazaar(name, { ...options, words, environment: { BAZAAR_TOKEN: token } }).start();
+      started = await bazaarSystem(name, { ...options, words, environment: { BAZAAR_TOKEN: token } }).start();
       const server = { ...started, close, ...(kind === "tls" && { ca: readFileSync(cert, "utf8") }) };
-      await post(server, "/stocks", token, { name: "LP", priceMinor: 100, quantity: 300 });
-      await post(server, "/sales", token, { name: "drop", items: ["LP"] });
+      await postJson(server, "/stocks", token, { name: "LP", priceMinor: 100, quantity: 300 });
+      await postJson(server, "/sales", token, { name: "drop", items: ["LP"] });
       if (kind === "open") return server;
-      const { secret } = await post(server, "/keys", token, { name: "web", scopes: ["checkout"] });
+      const { secret } = await postJson(server, "/keys", token, { name: "web", scopes: ["checkout"] });
       return { ...server, secret };
     } catch (error) {
       await close();
@@ -106,11 +106,12 @@ export function bazaarWithSale(
 export const measurePolls: Workload["measure"] = async (server, seconds) => {
   const { market, secret } = server;
   const keys = new IdempotencyKeys(present(market && readSecret(market.data), "the market's secret"));
-  const { ticket } = await post(server, queuePath, secret, { customer: "first" });
+  const { ticket } = await postJson(server, queuePath, secret, { customer: "first" });
   const { sale, arrival } = present(readTicket(keys, ticket), "a valid ticket");
-  const buyers = Array.from({ length: pollingBuyers }, (_, i) => {
+  const buyers = Array.from({ length: pollingBuyerCount }, (_, i) => {
     const customer = `customer-${arrival}-${i}`;
-    const token = secret === undefined ? "-" : buyerToken(secret, customer, Date.now() + tokenLifetimeMs);
+    const token =
+      secret === undefined ? "-" : createBuyerToken(secret, customer, Date.now() + tokenLifetimeMs);
     return `${token} ${issueTicket(keys, { sale, arrival, customer })}`;
   });
   const script = `
@@ -133,12 +134,12 @@ end`;
  * new connection, then the shop confirms it over a keep-alive connection. The buyer uses the shop's IP address, which
  * the front-end recognises just as it would an admitted buyer's.
  */
-async function checkOut(server: Server, secret: string): Promise<readonly number[]> {
-  const token = buyerToken(secret, randomUUID(), Date.now() + tokenLifetimeMs);
+async function timeCheckout(server: Server, secret: string): Promise<readonly number[]> {
+  const token = createBuyerToken(secret, randomUUID(), Date.now() + tokenLifetimeMs);
   const beganMs = performance.now();
-  const { id } = await post(server, "/holds", token, { lines: [{ id: 1, quantity: 1 }] }, true);
+  const { id } = await postJson(server, "/holds", token, { lines: [{ id: 1, quantity: 1 }] }, true);
   const heldMs = performance.now();
-  await post(server, `/holds/${id}/confirm`, secret, {});
+  await postJson(server, `/holds/${id}/confirm`, secret, {});
   return [heldMs - beganMs, performance.now() - heldMs];
 }
 
@@ -149,13 +150,13 @@ async function checkOut(server: Server, secret: string): Promise<readonly number
 export const measureCrowd: Workload["measure"] = async (server, seconds) => {
   const secret = present(server.secret, "a key");
   const options: CrowdOptions = { port: Number(new URL(server.url).port), secret, ca: server.ca, seconds };
-  for (let i = 0; i < warmUpCheckouts; i++) await checkOut(server, secret);
+  for (let i = 0; i < warmUpCheckouts; i++) await timeCheckout(server, secret);
   const browsers = startProgram("./browsers.ts", [JSON.stringify(options)]);
   try {
     await browsers.reply();
     const checkouts = Array.from({ length: (1_000 * seconds) / checkoutEveryMs }, (_, i) =>
       sleep(i * checkoutEveryMs)
-        .then(() => checkOut(server, secret))
+        .then(() => timeCheckout(server, secret))
         .catch(() => []),
     );
     const {

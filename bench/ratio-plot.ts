@@ -3,15 +3,15 @@
  * 1, the baseline's speed. The SVG paints its own background, because a page's theme may differ from the operating
  * system's.
  */
-import type { Comparison } from "./headline-table.ts";
+import type { RowComparison } from "./headline-table.ts";
 import { formatSignificant, median } from "./numbers.ts";
 
-const width = 760;
+const plotWidth = 760;
 const rowHeight = 24;
-const top = 34;
-const axis = { left: 400, right: 690 } as const;
+const topMargin = 34;
+const axisBounds = { left: 400, right: 690 } as const;
 
-const style = `
+const plotCss = `
 text { font: 12px system-ui, sans-serif; fill: #1f2328 }
 line { stroke: #1f2328 } .grid { stroke: #d0d7de } .page { fill: #fff } .faster { fill: #54aeff } .slower { fill: #f0883e }
 @media (prefers-color-scheme: dark) {
@@ -21,10 +21,10 @@ line { stroke: #1f2328 } .grid { stroke: #d0d7de } .page { fill: #fff } .faster 
 
 const escapeXml = (text: string): string => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 
-const text = (x: number, y: number, anchor: string, content: string): string =>
+const svgText = (x: number, y: number, anchor: string, content: string): string =>
   `<text x="${x}" y="${y}" text-anchor="${anchor}">${escapeXml(content)}</text>`;
 
-export function ratioPlot(comparisons: readonly Comparison[]): string {
+export function ratioPlot(comparisons: readonly RowComparison[]): string {
   const bars = comparisons.flatMap(({ row, ratios }) => {
     if (row.shows !== "rate" && row.shows !== "latency") return [];
     // Invert latency ratios, so that higher always means faster. Skip rounds without any success: a logarithmic axis
@@ -43,31 +43,34 @@ export function ratioPlot(comparisons: readonly Comparison[]): string {
   const lowest = Math.floor(Math.log2(Math.min(0.5, ...bars.map(({ low }) => low))));
   const highest = Math.ceil(Math.log2(Math.max(2, ...bars.map(({ high }) => high))));
   const xOf = (speed: number): number =>
-    Math.round(axis.left + ((Math.log2(speed) - lowest) / (highest - lowest)) * (axis.right - axis.left));
-  const bottom = top + bars.length * rowHeight;
+    Math.round(
+      axisBounds.left +
+        ((Math.log2(speed) - lowest) / (highest - lowest)) * (axisBounds.right - axisBounds.left),
+    );
+  const bottom = topMargin + bars.length * rowHeight;
   const grid = Array.from({ length: highest - lowest + 1 }, (_, i) => 2 ** (lowest + i)).flatMap((speed) => [
-    `<line${speed === 1 ? "" : ' class="grid"'} x1="${xOf(speed)}" x2="${xOf(speed)}" y1="${top}" y2="${bottom}"/>`,
-    text(xOf(speed), bottom + 16, "middle", speed < 1 ? `1/${1 / speed}` : `${speed}`),
+    `<line${speed === 1 ? "" : ' class="grid"'} x1="${xOf(speed)}" x2="${xOf(speed)}" y1="${topMargin}" y2="${bottom}"/>`,
+    svgText(xOf(speed), bottom + 16, "middle", speed < 1 ? `1/${1 / speed}` : `${speed}`),
   ]);
   const rows = bars.flatMap(({ label, middle, low, high }, i) => {
-    const y = top + (i + 0.5) * rowHeight;
+    const y = topMargin + (i + 0.5) * rowHeight;
     const [from, to] = [xOf(Math.min(1, middle)), xOf(Math.max(1, middle))];
     return [
-      text(axis.left - 14, y + 4, "end", label),
+      svgText(axisBounds.left - 14, y + 4, "end", label),
       `<rect class="${middle < 1 ? "slower" : "faster"}" x="${from}" y="${y - 7}" width="${to - from}" height="14"/>`,
       `<line x1="${xOf(low)}" x2="${xOf(high)}" y1="${y}" y2="${y}"/>`,
-      text(width - 12, y + 4, "end", `${formatSignificant(middle)} ×`),
+      svgText(plotWidth - 12, y + 4, "end", `${formatSignificant(middle)} ×`),
     ];
   });
   const title = "Bazaar's speed as a multiple of the peer's: the median, and the range of the rounds";
   const height = bottom + 26;
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img">`,
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${plotWidth}" height="${height}" viewBox="0 0 ${plotWidth} ${height}" role="img">`,
     `<title>${title}</title>`,
     `<desc>${escapeXml(bars.map(({ label, middle }) => `${label}: ${formatSignificant(middle)}`).join("; "))}</desc>`,
-    `<style>${style}\n</style>`,
-    `<rect class="page" width="${width}" height="${height}" rx="6"/>`,
-    text(width / 2, 20, "middle", title),
+    `<style>${plotCss}\n</style>`,
+    `<rect class="page" width="${plotWidth}" height="${height}" rx="6"/>`,
+    svgText(plotWidth / 2, 20, "middle", title),
     ...grid,
     ...rows,
     "</svg>\n",

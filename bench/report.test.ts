@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Result, Sample } from "./measurement.ts";
+import type { BenchmarkResult, RoundSample } from "./measurement.ts";
 import {
+  buildGroupTable,
+  buildProcessorTable,
+  formatAsMarkdownSection,
+  formatAsPlainText,
   formatMedianAndRange,
-  groupTable,
-  markdown,
-  plainText,
-  processorTable,
-  withTable,
+  upsertTable,
 } from "./report.ts";
 
-const sample = (round: number, operations: number, errors = 0): Sample => {
+const fakeSample = (round: number, operations: number, errors = 0): RoundSample => {
   return {
     round,
     operations,
@@ -26,14 +26,14 @@ const sample = (round: number, operations: number, errors = 0): Sample => {
     othersShare: 0.1,
   };
 };
-const result = (system: string, ...samples: readonly Sample[]): Result => {
+const fakeResult = (system: string, ...samples: readonly RoundSample[]): BenchmarkResult => {
   return { group: "orders", work: "few", system, samples };
 };
 const results = [
-  result("ours", sample(1, 2_000), sample(2, 4_000), sample(3, 3_000)),
-  result("theirs", sample(1, 4_000), sample(3, 9_000, 7)),
+  fakeResult("ours", fakeSample(1, 2_000), fakeSample(2, 4_000), fakeSample(3, 3_000)),
+  fakeResult("theirs", fakeSample(1, 4_000), fakeSample(3, 9_000, 7)),
 ];
-const facts = { date: "2026-12-23", commit: "abc", rounds: 3, seconds: 2 };
+const runInfo = { date: "2026-12-23", commit: "abc", rounds: 3, seconds: 2 };
 const group = {
   name: "orders",
   title: "Orders",
@@ -42,7 +42,7 @@ const group = {
     { name: "not measured", title: "" },
   ],
 };
-const table = groupTable(group, results, facts);
+const table = buildGroupTable(group, results, runInfo);
 
 test("a benchmark table row shows the median and range over all rounds, and the ratio to the first system in the same rounds", () => {
   assert.deepEqual(table.rows, [
@@ -64,14 +64,14 @@ test("a benchmark table row shows the median and range over all rounds, and the 
 
 test("a workload that measures a duration is shown in seconds, not as a rate", () => {
   const works = [{ name: "few", title: "a start", isDuration: true }] as const;
-  const [row = []] = groupTable({ ...group, works }, results, facts).rows;
+  const [row = []] = buildGroupTable({ ...group, works }, results, runInfo).rows;
   assert.equal(row[2], "2.00 s");
   // The processor column shows the total: 18 µs for each of 2,000 to 4,000 operations.
   assert.equal(row[6], "0.054 s (0.036–0.072)");
 });
 
 test("the processor time of an operation is listed by kind of process", () => {
-  const { rows } = processorTable("Time", results, facts);
+  const { rows } = buildProcessorTable("Time", results, runInfo);
   assert.deepEqual(rows.slice(0, 3), [
     ["ours", "node", "10.0", "5.00", "50.0"],
     ["", "postgres", "2.00", "1.00", "4.00"],
@@ -94,20 +94,20 @@ test("a plain-text table pads its columns so that they line up", () => {
     ],
     caption: "C",
   };
-  assert.equal(plainText(small), "T\n\na     b\n────  ─\nlong  1\n      2\n\nC");
+  assert.equal(formatAsPlainText(small), "T\n\na     b\n────  ─\nlong  1\n      2\n\nC");
 });
 
 test("updating a Markdown page replaces the table under the matching heading, and keeps all other text", () => {
   const before = "# Page\n\n### Before\n\n| x |\n|---|\n| 1 |\n\n### Orders\n\nSlower than a peer.\n\n";
   const after = "\nWhat follows.\n\n## Next\n\n| y |\n|---|\n| 2 |\n";
-  const old = markdown({ ...table, rows: [["old"]], caption: "Measured on another day." });
+  const old = formatAsMarkdownSection({ ...table, rows: [["old"]], caption: "Measured on another day." });
   const page = before + old.slice(old.indexOf("|")) + after;
-  const fresh = markdown(table);
-  assert.equal(withTable(page, table), before + fresh.slice(fresh.indexOf("|")) + after);
-  assert.equal(withTable(withTable(page, table), table), withTable(page, table));
+  const fresh = formatAsMarkdownSection(table);
+  assert.equal(upsertTable(page, table), before + fresh.slice(fresh.indexOf("|")) + after);
+  assert.equal(upsertTable(upsertTable(page, table), table), upsertTable(page, table));
 });
 
 test("a results table is inserted under its heading if that has no table yet, or appended to the page if the heading is missing", () => {
-  assert.equal(withTable("## Orders\n", table), withTable("", table));
-  assert.equal(withTable("# Page\n", table), `# Page\n\n${markdown(table)}`);
+  assert.equal(upsertTable("## Orders\n", table), upsertTable("", table));
+  assert.equal(upsertTable("# Page\n", table), `# Page\n\n${formatAsMarkdownSection(table)}`);
 });

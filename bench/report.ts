@@ -1,5 +1,5 @@
 /** Formats benchmark results as tables: plain text for the terminal, and Markdown for the docs. */
-import type { Result, Sample } from "./measurement.ts";
+import type { BenchmarkResult, RoundSample } from "./measurement.ts";
 import { formatSignificant, median } from "./numbers.ts";
 
 export interface Table {
@@ -21,7 +21,7 @@ export interface ReportedGroup {
   }[];
 }
 
-export interface RunFacts {
+export interface RunInfo {
   readonly date: string;
   readonly commit: string;
   readonly rounds: number;
@@ -35,32 +35,42 @@ export function formatMedianAndRange(values: readonly number[], unit = ""): stri
   return low === high ? middle : `${middle} (${low}–${high})`;
 }
 
-export const rateOf = ({ operations, seconds }: Sample): number => operations / seconds;
+export const operationsPerSecond = ({ operations, seconds }: RoundSample): number => operations / seconds;
 
-export function processorUs({ parts }: Sample): number {
+export function processorUsPerOperation({ parts }: RoundSample): number {
   return parts.reduce((sum, { userUs, systemUs }) => sum + userUs + systemUs, 0);
 }
 
-export const memoryOf = ({ parts }: Sample): number =>
+export const totalMemoryMiB = ({ parts }: RoundSample): number =>
   parts.reduce((sum, { memoryMiB }) => sum + memoryMiB, 0);
 
 /**
  * Divides each sample by the baseline sample (from `first`) of the same round. The machine's speed varies less within a
  * round than between rounds.
  */
-export function ratios(samples: readonly Sample[], first: readonly Sample[], of = rateOf): readonly number[] {
+export function ratiosPerRound(
+  samples: readonly RoundSample[],
+  first: readonly RoundSample[],
+  of = operationsPerSecond,
+): readonly number[] {
   return samples.flatMap((sample) => {
     const same = first.find(({ round }) => round === sample.round);
     return same === undefined ? [] : of(sample) / of(same);
   });
 }
 
-const column = (samples: readonly Sample[], pick: (sample: Sample) => number | undefined): string => {
+const formatSampleCell = (
+  samples: readonly RoundSample[],
+  pick: (sample: RoundSample) => number | undefined,
+): string => {
   const values = samples.flatMap((sample) => pick(sample) ?? []);
   return values.length === 0 ? "" : formatMedianAndRange(values);
 };
 
-export function caption(results: readonly Result[], { date, commit, seconds }: RunFacts): string {
+export function formatCaption(
+  results: readonly BenchmarkResult[],
+  { date, commit, seconds }: RunInfo,
+): string {
   const counts = new Set(results.map(({ samples }) => samples.length));
   const rounds = [...counts].sort((a, b) => a - b).join(" or ") || 0;
   const others = median(results.flatMap(({ samples }) => samples.map(({ othersShare }) => othersShare)));
@@ -70,23 +80,27 @@ export function caption(results: readonly Result[], { date, commit, seconds }: R
   );
 }
 
-export function withErrors(result: string, samples: readonly Sample[]): string {
+export function appendErrorCount(result: string, samples: readonly RoundSample[]): string {
   const errors = samples.reduce((sum, sample) => sum + sample.errors, 0);
   return errors === 0 ? result : `${result}, ${errors} requests failed`;
 }
 
-function resultCell({ samples }: Result, isDuration: boolean): string {
+function formatResultCell({ samples }: BenchmarkResult, isDuration: boolean): string {
   const result = isDuration
     ? formatMedianAndRange(
         samples.map(({ seconds }) => seconds),
         " s",
       )
-    : formatMedianAndRange(samples.map(rateOf), "/s");
-  return withErrors(result, samples);
+    : formatMedianAndRange(samples.map(operationsPerSecond), "/s");
+  return appendErrorCount(result, samples);
 }
 
 /** Builds the results table of a benchmark group, with one row for each combination of workload and system. */
-export function groupTable(group: ReportedGroup, results: readonly Result[], facts: RunFacts): Table {
+export function buildGroupTable(
+  group: ReportedGroup,
+  results: readonly BenchmarkResult[],
+  facts: RunInfo,
+): Table {
   const own = results.filter((result) => result.group === group.name);
   const rows = group.works.flatMap(({ name, title, isDuration = false }) => {
     const [first, ...others] = own.filter(({ work }) => work === name);
@@ -96,26 +110,30 @@ export function groupTable(group: ReportedGroup, results: readonly Result[], fac
       return [
         result === first ? title : "",
         system,
-        resultCell(result, isDuration),
-        result === first ? "1" : formatSignificant(median(ratios(samples, first.samples))),
-        column(samples, ({ p50Ms }) => p50Ms),
-        column(samples, ({ p99Ms }) => p99Ms),
+        formatResultCell(result, isDuration),
+        result === first ? "1" : formatSignificant(median(ratiosPerRound(samples, first.samples))),
+        formatSampleCell(samples, ({ p50Ms }) => p50Ms),
+        formatSampleCell(samples, ({ p99Ms }) => p99Ms),
         isDuration
           ? formatMedianAndRange(
-              samples.map((one) => (processorUs(one) * one.operations) / 1e6),
+              samples.map((one) => (processorUsPerOperation(one) * one.operations) / 1e6),
               " s",
             )
-          : formatMedianAndRange(samples.map(processorUs), " µs"),
-        formatSignificant(median(samples.map(memoryOf))),
+          : formatMedianAndRange(samples.map(processorUsPerOperation), " µs"),
+        formatSignificant(median(samples.map(totalMemoryMiB))),
       ];
     });
   });
   const head = ["work", "system", "result", "ratio", "p50, ms", "p99, ms", "processor", "MiB"];
-  return { title: group.title, head, rows, caption: caption(own, facts) };
+  return { title: group.title, head, rows, caption: formatCaption(own, facts) };
 }
 
 /** Builds a table of the processor time that each kind of process spends per operation. */
-export function processorTable(title: string, results: readonly Result[], facts: RunFacts): Table {
+export function buildProcessorTable(
+  title: string,
+  results: readonly BenchmarkResult[],
+  facts: RunInfo,
+): Table {
   const rows = results.flatMap(({ system, samples }) => {
     const parts = samples[0]?.parts.map(({ part }) => part) ?? [];
     return parts.map((part, i) => {
@@ -130,10 +148,10 @@ export function processorTable(title: string, results: readonly Result[], facts:
     });
   });
   const head = ["system", "processes", "in the program, µs", "in the kernel, µs", "MiB"];
-  return { title, head, rows, caption: caption(results, facts) };
+  return { title, head, rows, caption: formatCaption(results, facts) };
 }
 
-export function plainText({ title, head, rows, caption: text }: Table): string {
+export function formatAsPlainText({ title, head, rows, caption: text }: Table): string {
   const widths = head.map((name, i) => Math.max(name.length, ...rows.map((row) => row[i]?.length ?? 0)));
   const line = (cells: readonly string[]): string =>
     cells
@@ -151,17 +169,21 @@ export function plainText({ title, head, rows, caption: text }: Table): string {
   ].join("\n");
 }
 
-const markdownTable = ({ head, rows, caption: text }: Table): string => {
+const formatAsMarkdownTable = ({ head, rows, caption: text }: Table): string => {
   const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
   return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line), "", text].join("\n");
 };
 
-export const markdown = (table: Table): string => `## ${table.title}\n\n${markdownTable(table)}\n`;
+export const formatAsMarkdownSection = (table: Table): string =>
+  `## ${table.title}\n\n${formatAsMarkdownTable(table)}\n`;
 
 /**
  * Returns the start and end offsets of the section under the given Markdown heading, or `undefined` if there is none.
  */
-function sectionOf(page: string, title: string): { readonly from: number; readonly to: number } | undefined {
+function findSection(
+  page: string,
+  title: string,
+): { readonly from: number; readonly to: number } | undefined {
   const headings = [...page.matchAll(/^#+ (.*)\n?/gm)];
   const index = headings.findIndex(([, text]) => text === title);
   const heading = headings[index];
@@ -173,13 +195,13 @@ function sectionOf(page: string, title: string): { readonly from: number; readon
  * Returns the page with the table and its caption replaced, under the heading that equals the table's title. All other
  * text is kept. If the page has no such heading, the heading and the table are appended.
  */
-export function withTable(page: string, table: Table): string {
-  const section = sectionOf(page, table.title);
-  if (section === undefined) return `${page.trimEnd()}\n\n${markdown(table)}`.trimStart();
+export function upsertTable(page: string, table: Table): string {
+  const section = findSection(page, table.title);
+  if (section === undefined) return `${page.trimEnd()}\n\n${formatAsMarkdownSection(table)}`.trimStart();
   const { from, to } = section;
   const old = /^\|(?:.*\n\|)*.*\n(?:\nMeasured on .*\n)?/m;
   const text = page.slice(from, to);
-  const fresh = `${markdownTable(table)}\n`;
+  const fresh = `${formatAsMarkdownTable(table)}\n`;
   const replaced = old.test(text) ? text.replace(old, () => fresh) : `\n${fresh}${text}`;
   return page.slice(0, from) + replaced + page.slice(to);
 }

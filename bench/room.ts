@@ -5,8 +5,8 @@
 import { PresenceTable } from "../src/api/routes/waiting-room/presence-table.ts";
 
 const rounds = 21;
-const table = new PresenceTable(0x9e37_79b9);
-const residentBytes = process.memoryUsage.rss();
+const presenceTable = new PresenceTable(0x9e37_79b9);
+const initialResidentBytes = process.memoryUsage.rss();
 
 /**
  * Runs one census, and returns its processor time in milliseconds. Unlike wall time, this hardly depends on other
@@ -14,25 +14,25 @@ const residentBytes = process.memoryUsage.rss();
  */
 function timeCensus(nowMs: number): number {
   const before = process.threadCpuUsage();
-  table.takeCensus(nowMs, 0, 0);
+  presenceTable.takeCensus(nowMs, 0, 0);
   const { user, system } = process.threadCpuUsage(before);
   return (user + system) / 1_000;
 }
 
-function timeCensuses(nowMs: number): string {
+function describeCensusTimes(nowMs: number): string {
   const times = Array.from({ length: rounds }, () => timeCensus(nowMs)).sort((a, b) => a - b);
   return `census ${times[rounds >> 1]?.toFixed(1)} ms, at most ${times.at(-1)?.toFixed(1)} ms`;
 }
 
 for (const buyers of [200_000, 500_000, 1_000_000]) {
-  while (table.size < buyers) {
+  while (presenceTable.size < buyers) {
     const lot = Math.floor(Math.random() * 2 ** 48);
-    table.set(lot, { rank: Math.floor(lot / 2 ** 20), dueMs: 0, untilMs: 1 });
+    presenceTable.set(lot, { rank: Math.floor(lot / 2 ** 20), dueMs: 0, untilMs: 1 });
     // Each census builds on the previous one, so take one per 10,000 new buyers. A real front-end does so at least as
     // often.
-    if (table.size % 10_000 === 0) timeCensus(0);
+    if (presenceTable.size % 10_000 === 0) timeCensus(0);
   }
-  const bytes = Math.round((process.memoryUsage.rss() - residentBytes) / buyers);
-  console.log(`${buyers} buyers: ${bytes} resident bytes each, ${timeCensuses(0)}`);
+  const bytes = Math.round((process.memoryUsage.rss() - initialResidentBytes) / buyers);
+  console.log(`${buyers} buyers: ${bytes} resident bytes each, ${describeCensusTimes(0)}`);
 }
-console.log(`when all leave at once: ${timeCensuses(2)}`);
+console.log(`when all leave at once: ${describeCensusTimes(2)}`);

@@ -11,15 +11,15 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { headline } from "./headline.ts";
 import { hasWrk } from "./peers/programs.ts";
-import { groups } from "./scenarios.ts";
+import { benchmarkGroups } from "./scenarios.ts";
 import { selectBenchmarks } from "./selection.ts";
-import { startForked } from "./servers.ts";
+import { startForkedServer } from "./servers.ts";
 import { oneItemOrders } from "./workload.ts";
 import { closedLoop } from "./works.ts";
 
 test("passing a table row's name to --only selects just the workload and the systems that this row compares", () => {
   for (const { name, work, system, peer, peerWork = work } of headline) {
-    const measured = selectBenchmarks(groups, headline, [name]).flatMap(({ systems, works }) =>
+    const measured = selectBenchmarks(benchmarkGroups, headline, [name]).flatMap(({ systems, works }) =>
       works
         .filter(({ isWarmUp }) => !isWarmUp)
         .flatMap((one) =>
@@ -37,7 +37,7 @@ test("passing a table row's name to --only selects just the workload and the sys
 test("the wrk load generator completes requests against the bare HTTP server without errors", {
   skip: !hasWrk(),
 }, async () => {
-  const server = await startForked("./bare-server.ts");
+  const server = await startForkedServer("./bare-server.ts");
   try {
     const closed = await closedLoop({ requests: oneItemOrders, connections: 2 })(server, 1);
     assert(closed.operations > 1);

@@ -12,17 +12,17 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { availableParallelism, cpus, totalmem } from "node:os";
 import { parseArgs } from "node:util";
-import { installMissing } from "../scripts/debian-tools.ts";
+import { installMissingTools } from "../scripts/debian-tools.ts";
 import { headline } from "./headline.ts";
-import { compare, headlineTable } from "./headline-table.ts";
+import { buildComparisons, headlineTable } from "./headline-table.ts";
 import { requireWrk } from "./load.ts";
 import { writePages } from "./pages.ts";
 import { databaseTools } from "./peers/programs.ts";
 import { ratioPlot } from "./ratio-plot.ts";
-import { groupTable, plainText, processorTable, type RunFacts } from "./report.ts";
-import { run } from "./runner.ts";
-import { groups } from "./scenarios.ts";
-import { knownNames, selectBenchmarks } from "./selection.ts";
+import { buildGroupTable, buildProcessorTable, formatAsPlainText, type RunInfo } from "./report.ts";
+import { runBenchmarks } from "./runner.ts";
+import { benchmarkGroups } from "./scenarios.ts";
+import { listBenchmarkNames, selectBenchmarks } from "./selection.ts";
 
 const { values } = parseArgs({
   options: {
@@ -35,7 +35,7 @@ const { values } = parseArgs({
   },
 });
 
-function fail(message: string): never {
+function exitWithError(message: string): never {
   console.error(message);
   process.exit(2);
 }
@@ -43,7 +43,7 @@ function fail(message: string): never {
 /** Reads a flag that must be a positive integer. Even `--seconds` must be, because `wrk` accepts no fractions. */
 function positiveIntegerFlag(name: "rounds" | "seconds"): number {
   const number = Number(values[name]);
-  if (!Number.isSafeInteger(number) || number < 1) fail(`--${name} must be a positive integer`);
+  if (!Number.isSafeInteger(number) || number < 1) exitWithError(`--${name} must be a positive integer`);
   return number;
 }
 
@@ -52,7 +52,7 @@ if (values.list) {
   for (const { name, title, peer } of headline) {
     console.log(`  ${name.padEnd(18)} ${title}${peer === undefined ? "" : `; peer: ${peer}`}`);
   }
-  for (const { name, title, works } of groups) {
+  for (const { name, title, works } of benchmarkGroups) {
     console.log(`${name.padEnd(20)} ${title}`);
     for (const work of works) if (!work.isWarmUp) console.log(`  ${work.name.padEnd(18)} ${work.title}`);
   }
@@ -63,13 +63,19 @@ const options = {
   rounds: positiveIntegerFlag("rounds"),
   seconds: positiveIntegerFlag("seconds"),
 };
-const unknownNames = values.only?.filter((name) => !knownNames(groups, headline).includes(name)) ?? [];
-if (unknownNames.length > 0) fail(`no benchmark ${unknownNames.join(", ")}; --list shows their names`);
+const unknownNames =
+  values.only?.filter((name) => !listBenchmarkNames(benchmarkGroups, headline).includes(name)) ?? [];
+if (unknownNames.length > 0)
+  exitWithError(`no benchmark ${unknownNames.join(", ")}; --list shows their names`);
 const isHeadlineOnly = values.only === undefined;
-const chosenGroups = selectBenchmarks(groups, headline, values.only ?? headline.map(({ name }) => name));
-const installedPackages = installMissing(databaseTools);
+const chosenGroups = selectBenchmarks(
+  benchmarkGroups,
+  headline,
+  values.only ?? headline.map(({ name }) => name),
+);
+const installedPackages = installMissingTools(databaseTools);
 if (installedPackages.length > 0) console.error(`installed ${installedPackages.join(", ")}`);
-await requireWrk().catch((error: Error) => fail(error.message));
+await requireWrk().catch((error: Error) => exitWithError(error.message));
 
 /** Returns the checked-out commit, or "unknown" if git is missing or this directory is not a repository. */
 function currentCommit(): string {
@@ -80,24 +86,24 @@ function currentCommit(): string {
 // The commit is read first, because the sources may be edited while the benchmarks run.
 const commit = currentCommit();
 const startedAt = performance.now();
-const minutes = (): string => ((performance.now() - startedAt) / 60_000).toFixed(1);
-const { results, failures } = await run(chosenGroups, {
+const elapsedMinutes = (): string => ((performance.now() - startedAt) / 60_000).toFixed(1);
+const { results, failures } = await runBenchmarks(chosenGroups, {
   ...options,
-  log: (line) => console.error(`${minutes().padStart(5)} min  ${line}`),
+  log: (line) => console.error(`${elapsedMinutes().padStart(5)} min  ${line}`),
 });
 
-const facts: RunFacts = {
+const runInfo: RunInfo = {
   ...options,
   date: new Date().toISOString().slice(0, 10),
   commit,
 };
-const tables = chosenGroups.map((group) => groupTable(group, results, facts));
-const orders = results.filter(({ work }) => work === "shop-orders");
-if (orders.length > 0)
-  tables.push(processorTable("Where the processor time of an order goes", orders, facts));
-const comparisons = compare(headline, results);
-const summary = headlineTable(comparisons, facts);
-const shownTables = [...(isHeadlineOnly ? [] : tables), ...(comparisons.length > 0 ? [summary] : [])];
+const tables = chosenGroups.map((group) => buildGroupTable(group, results, runInfo));
+const orderResults = results.filter(({ work }) => work === "shop-orders");
+if (orderResults.length > 0)
+  tables.push(buildProcessorTable("Where the processor time of an order goes", orderResults, runInfo));
+const comparisons = buildComparisons(headline, results);
+const summaryTable = headlineTable(comparisons, runInfo);
+const shownTables = [...(isHeadlineOnly ? [] : tables), ...(comparisons.length > 0 ? [summaryTable] : [])];
 const machine = {
   processor: cpus()[0]?.model ?? "unknown",
   processors: availableParallelism(),
@@ -106,17 +112,17 @@ const machine = {
 };
 
 console.log(
-  `${machine.processors} × ${machine.processor}, ${machine.memoryGiB} GiB, Node.js ${machine.node}; took ${minutes()} minutes\n`,
+  `${machine.processors} × ${machine.processor}, ${machine.memoryGiB} GiB, Node.js ${machine.node}; took ${elapsedMinutes()} minutes\n`,
 );
-console.log([...shownTables.map(plainText), ...failures].join("\n\n"));
+console.log([...shownTables.map(formatAsPlainText), ...failures].join("\n\n"));
 if (values.json !== undefined) {
-  const report = { ...facts, machine, failures, results };
+  const report = { ...runInfo, machine, failures, results };
   writeFileSync(values.json, `${JSON.stringify(report, undefined, 1)}\n`);
 }
 if (values.markdown !== undefined) {
   // The table's caption names one date and commit, so the page is updated only if this run measured every row.
   if (comparisons.length === headline.length)
-    writePages(values.markdown, { table: summary, plot: ratioPlot(comparisons) });
+    writePages(values.markdown, { table: summaryTable, plot: ratioPlot(comparisons) });
   else console.error("The page keeps its headline: this run has only some of the rows.");
 }
 if (failures.length > 0) process.exitCode = 1;

@@ -1,10 +1,10 @@
 /** Runs groups of benchmarks. The systems take turns in every round, so that a slow period of the machine affects them all. */
-import type { Measurement, Result, RoleUsage, Sample } from "./measurement.ts";
+import type { BenchmarkResult, Measurement, RoleUsage, RoundSample } from "./measurement.ts";
 import { formatSignificant } from "./numbers.ts";
-import { readTimes, timeByPart } from "./part-times.ts";
-import { machineTime, memoryMiB, type ProcessorTime, processorTime } from "./processes.ts";
-import type { Group } from "./scenarios.ts";
-import type { Server, System } from "./servers.ts";
+import { readProcessorTimes, sumProcessorTimeByRole } from "./part-times.ts";
+import { memoryMiB, type ProcessorTime, processorTime, readMachineProcessorTime } from "./processes.ts";
+import type { BenchmarkGroup } from "./scenarios.ts";
+import type { BenchmarkSystem, Server } from "./servers.ts";
 import type { Workload } from "./works.ts";
 
 export interface RunOptions {
@@ -15,34 +15,42 @@ export interface RunOptions {
   readonly log: (line: string) => void;
 }
 
-export interface Outcome {
-  readonly results: readonly Result[];
+export interface RunOutcome {
+  readonly results: readonly BenchmarkResult[];
   /** One message for each system that could not run, with the reason. */
   readonly failures: readonly string[];
 }
 
-const sumOf = ({ userSeconds, systemSeconds }: ProcessorTime): number => userSeconds + systemSeconds;
+const totalProcessorSeconds = ({ userSeconds, systemSeconds }: ProcessorTime): number =>
+  userSeconds + systemSeconds;
 
-async function sample(work: Workload, server: Server, seconds: number, round: number): Promise<Sample> {
-  const before = work.sinceStart ? [] : readTimes(await server.parts());
+async function measureSample(
+  work: Workload,
+  server: Server,
+  seconds: number,
+  round: number,
+): Promise<RoundSample> {
+  const before = work.sinceStart ? [] : readProcessorTimes(await server.parts());
   // This process's time includes the load generators, which are its children and exit before `measure` resolves.
-  const clientBefore = sumOf(processorTime([process.pid]));
-  const machineBefore = machineTime();
+  const clientBefore = totalProcessorSeconds(processorTime([process.pid]));
+  const machineBefore = readMachineProcessorTime();
   const measured: Measurement = await work.measure(server, seconds);
-  const machineAfter = machineTime();
-  const clientSeconds = sumOf(processorTime([process.pid])) - clientBefore;
+  const machineAfter = readMachineProcessorTime();
+  const clientSeconds = totalProcessorSeconds(processorTime([process.pid])) - clientBefore;
   const pids = await server.parts();
   const perOperation = (used: number): number => (used * 1e6) / measured.operations;
   let usedSeconds = clientSeconds;
-  const parts = [...timeByPart(before, readTimes(pids))].map(([part, used]): RoleUsage => {
-    usedSeconds += sumOf(used);
-    return {
-      part,
-      userUs: perOperation(used.userSeconds),
-      systemUs: perOperation(used.systemSeconds),
-      memoryMiB: memoryMiB(pids.get(part) ?? []),
-    };
-  });
+  const parts = [...sumProcessorTimeByRole(before, readProcessorTimes(pids))].map(
+    ([part, used]): RoleUsage => {
+      usedSeconds += totalProcessorSeconds(used);
+      return {
+        part,
+        userUs: perOperation(used.userSeconds),
+        systemUs: perOperation(used.systemSeconds),
+        memoryMiB: memoryMiB(pids.get(part) ?? []),
+      };
+    },
+  );
   const busySeconds = machineAfter.busySeconds - machineBefore.busySeconds;
   const totalSeconds = machineAfter.totalSeconds - machineBefore.totalSeconds;
   const othersShare = work.sinceStart ? 0 : Math.max(0, (busySeconds - usedSeconds) / totalSeconds);
@@ -50,25 +58,28 @@ async function sample(work: Workload, server: Server, seconds: number, round: nu
 }
 
 /** Rotates the list of systems in each round, so that no system is always measured first. */
-const rotateSystems = (systems: readonly System[], round: number): readonly System[] => {
+const rotateSystems = (systems: readonly BenchmarkSystem[], round: number): readonly BenchmarkSystem[] => {
   const first = (round - 1) % systems.length;
   return [...systems.slice(first), ...systems.slice(0, first)];
 };
 
-export async function run(groups: readonly Group[], options: RunOptions): Promise<Outcome> {
-  const samples = new Map<string, Sample[]>();
+export async function runBenchmarks(
+  groups: readonly BenchmarkGroup[],
+  options: RunOptions,
+): Promise<RunOutcome> {
+  const samples = new Map<string, RoundSample[]>();
   const failures: string[] = [];
-  const keyOf = (group: Group, work: Workload, system: System): string =>
+  const keyOf = (group: BenchmarkGroup, work: Workload, system: BenchmarkSystem): string =>
     `${group.name}/${work.name}/${system.name}`;
 
-  const worksOf = (group: Group, system: System): readonly Workload[] =>
+  const worksOf = (group: BenchmarkGroup, system: BenchmarkSystem): readonly Workload[] =>
     group.works.filter(({ systems }) => systems?.includes(system.name) !== false);
 
-  const runSystem = async (group: Group, system: System, round: number): Promise<void> => {
+  const runSystem = async (group: BenchmarkGroup, system: BenchmarkSystem, round: number): Promise<void> => {
     const server = await system.start();
     try {
       for (const work of worksOf(group, system)) {
-        const measured = await sample(work, server, (work.times ?? 1) * options.seconds, round);
+        const measured = await measureSample(work, server, (work.times ?? 1) * options.seconds, round);
         if (work.isWarmUp) continue;
         const key = keyOf(group, work, system);
         samples.set(key, [...(samples.get(key) ?? []), measured]);
@@ -89,9 +100,12 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
     const systems = group.systems.filter((system) =>
       worksOf(group, system).some(({ isWarmUp }) => !isWarmUp),
     );
-    const failed = new Set<System>();
+    const failed = new Set<BenchmarkSystem>();
     // If a system fails, the report names it, and the other systems are still measured.
-    const attempt = async (system: System, action: () => Promise<void> | undefined): Promise<void> => {
+    const attempt = async (
+      system: BenchmarkSystem,
+      action: () => Promise<void> | undefined,
+    ): Promise<void> => {
       if (failed.has(system)) return;
       try {
         await action();
@@ -116,7 +130,7 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
   }
   const results = groups.flatMap((group) =>
     group.works.flatMap((work) =>
-      group.systems.flatMap((system): Result[] => {
+      group.systems.flatMap((system): BenchmarkResult[] => {
         const own = samples.get(keyOf(group, work, system));
         return own ? [{ group: group.name, work: work.name, system: system.name, samples: own }] : [];
       }),

@@ -12,7 +12,7 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { findTimeZone, periodsOf } from "../src/api/routes/reports/calendar.ts";
+import { computePeriodBounds, findTimeZone } from "../src/api/routes/reports/calendar.ts";
 import { apply, type Command, emptyMarket, latestRules, schema } from "../src/app/schema.ts";
 import { assert, present } from "../src/lib/assert.ts";
 import { dayMs } from "../src/lib/iso-time.ts";
@@ -37,14 +37,14 @@ const [groups, ordersPerGroup] = [40, 10_000];
 const appliedOrderCount = groups * ordersPerGroup;
 const [firstDay, days] = [Date.parse("2025-01-01") / dayMs, 730];
 
-const dir = mkdtempSync(join(tmpdir(), "bazaar-sales-"));
-const file = join(dir, "orders.sqlite");
+const temporaryDirectory = mkdtempSync(join(tmpdir(), "bazaar-sales-"));
+const databaseFile = join(temporaryDirectory, "orders.sqlite");
 const identity = { cluster: "bench", replica: 1 };
-const database = openForWriting({ file, identity, create: true, checkpointPages: 4_096 });
-const sales = revenueWriter(database);
-const step = database.transaction(sales.step);
+const database = openForWriting({ file: databaseFile, identity, create: true, checkpointPages: 4_096 });
+const revenueTotalsWriter = revenueWriter(database);
+const sumNextOrders = database.transaction(revenueTotalsWriter.step);
 
-function timeMs(work: () => void): number {
+function measureProcessorMs(work: () => void): number {
   const before = process.threadCpuUsage();
   work();
   const { user, system } = process.threadCpuUsage(before);
@@ -57,9 +57,9 @@ function applyOrders(): void {
   let [sequence, allMs, sumsMs] = [0, 0, 0];
   // Time the revenue totals for a whole batch, because a single order is too quick to measure.
   const sumGroup = (): void => {
-    sumsMs += timeMs(() => {
-      for (const order of unsummed.splice(0)) sales.add(order);
-      sales.step();
+    sumsMs += measureProcessorMs(() => {
+      for (const order of unsummed.splice(0)) revenueTotalsWriter.add(order);
+      revenueTotalsWriter.step();
     });
   };
   const collector = { add: (order: OrderRow) => unsummed.push(order), step: sumGroup, isBehind: false };
@@ -98,7 +98,9 @@ function applyOrders(): void {
         lines,
       };
     });
-    allMs += timeMs(() => run([...commands, { kind: "acknowledge", session, below: sequence, open: [] }]));
+    allMs += measureProcessorMs(() =>
+      run([...commands, { kind: "acknowledge", session, below: sequence, open: [] }]),
+    );
   }
   assert(market.nextOrder === appliedOrderCount, "every order is placed");
   const each = (ms: number): string => formatSignificant((1_000 * ms) / appliedOrderCount);
@@ -120,13 +122,13 @@ function insertOrders(): void {
 }
 
 function sumEarlierOrders(): void {
-  const bytesBefore = statSync(file).size;
-  const ms = timeMs(() => {
-    do step();
-    while (sales.isBehind);
+  const bytesBefore = statSync(databaseFile).size;
+  const ms = measureProcessorMs(() => {
+    do sumNextOrders();
+    while (revenueTotalsWriter.isBehind);
   });
   database.pragma("wal_checkpoint(TRUNCATE)");
-  const [before, more] = [bytesBefore, statSync(file).size - bytesBefore].map((bytes) =>
+  const [before, more] = [bytesBefore, statSync(databaseFile).size - bytesBefore].map((bytes) =>
     formatInteger(bytes / 1e6),
   );
   console.log(
@@ -134,8 +136,8 @@ function sumEarlierOrders(): void {
   );
 }
 
-function readReports(): void {
-  const reader = openForReading(file);
+function timeReports(): void {
+  const reader = openForReading(databaseFile);
   const report = revenueQuery(reader);
   const zone = present(findTimeZone("Asia/Kathmandu"), "the zone");
   const last = firstDay + days;
@@ -145,8 +147,8 @@ function readReports(): void {
     [31, "day"],
     [days + 1, "day"],
   ] as const) {
-    const bounds = periodsOf(zone, last - length + 1, last, by);
-    const ms = median(Array.from({ length: 5 }, () => timeMs(() => report(bounds))));
+    const bounds = computePeriodBounds(zone, last - length + 1, last, by);
+    const ms = median(Array.from({ length: 5 }, () => measureProcessorMs(() => report(bounds))));
     const counted = present(report(bounds), "a report").periods.reduce(
       (sum, period) => sum + Number(period.orders),
       0,
@@ -162,8 +164,8 @@ try {
   database.unsafeMode();
   insertOrders();
   sumEarlierOrders();
-  readReports();
+  timeReports();
 } finally {
   database.close();
-  rmSync(dir, { recursive: true });
+  rmSync(temporaryDirectory, { recursive: true });
 }

@@ -5,64 +5,68 @@ import { cacheLimits } from "../src/api/http/request/limits.ts";
 import { startEtcd } from "../test/proof/engine-log.ts";
 import { bazaarWithSale, measureCrowd, measurePolls } from "./queue-load.ts";
 import {
-  bazaar,
-  bazaarOnEngine,
-  bazaarWithKeys,
-  filledBazaar,
+  type BenchmarkSystem,
+  bazaarSystem,
+  bazaarWithApiKeys,
+  bazaarWithExternalLog,
   forkedSystem,
-  peerWithKeys,
-  type System,
+  peerWithApiKey,
+  prefilledBazaar,
 } from "./servers.ts";
-import { hotItemHolds, shopOrders, shopReads } from "./shop-load.ts";
-import { batches, oneItemOrders, shopItemCount } from "./workload.ts";
+import { hotItemHoldLoad, shopOrderLoad, shopReadLoad } from "./shop-load.ts";
+import { buildBatchRequests, oneItemOrders, shopItemCount } from "./workload.ts";
 import {
   closedLoop,
   measureIdle,
-  overNetwork,
-  startTime,
+  reportStartupTime,
   type Workload,
   waitForPreferredLeader,
   waitForWarmUp,
+  withNetworkDelay,
 } from "./works.ts";
 
 /**
  * Systems that take turns running the same workloads. Each system is restarted for each round, and runs the workloads
  * in list order.
  */
-export interface Group {
+export interface BenchmarkGroup {
   readonly name: string;
   readonly title: string;
   /** The systems to measure. The first is the baseline with which the others are compared. */
-  readonly systems: readonly System[];
+  readonly systems: readonly BenchmarkSystem[];
   /** An upper limit on the number of rounds, for a group in which one round takes minutes. */
   readonly roundsMax?: number;
   readonly works: readonly Workload[];
 }
 
-const defaultBazaar = bazaar("Bazaar, 3 copies");
+const defaultBazaar = bazaarSystem("Bazaar, 3 copies");
 const bareServer = forkedSystem("bare node:http, no disk", "./bare-server.ts");
 
-const warmUp = (times: number, measure: Workload["measure"]): Workload => {
+const warmUpWorkload = (times: number, measure: Workload["measure"]): Workload => {
   return { name: "warm-up", title: "", isWarmUp: true, times, measure };
 };
 
-const start: Workload = {
+const startupWorkload: Workload = {
   name: "start",
   title: "start until ready",
   isDuration: true,
   sinceStart: true,
-  measure: startTime,
+  measure: reportStartupTime,
 };
 
-const batchWork = (name: string, size: number, items: string): Workload => {
+const batchWorkload = (name: string, size: number, items: string): Workload => {
   const title = `orders in batches of ${size.toLocaleString("en-US")}, ${items}, 4 connections`;
-  const measure = closedLoop({ requests: batches(size), connections: 4, operationsPerRequest: size });
+  const measure = closedLoop({
+    requests: buildBatchRequests(size),
+    connections: 4,
+    operationsPerRequest: size,
+  });
   return { name, title, measure };
 };
 
-const filledSystem = (items: number, count: number): System => {
+const prefilledSystem = (items: number, count: number): BenchmarkSystem => {
   const of = (n: number): string => n.toLocaleString("en-US");
-  return filledBazaar(`${of(items)} items, ${of(count)} orders`, { items, orders: count });
+  return prefilledBazaar(`${of(items)} items, ${of(count)} orders`, { items, orders: count });
 };
 
 const shopFlags = ["--items", `${shopItemCount}`];
@@ -70,35 +74,37 @@ const standbyFlags = [...shopFlags, "--standby"];
 
 /** The Bazaar configurations and the baseline databases that the main results table compares. */
 export const shopSystems = {
-  ours: bazaar(defaultBazaar.name, {}, shopItemCount),
-  standalone: bazaar("Bazaar, standalone", { words: ["--standalone"] }, shopItemCount),
-  warmed: bazaar("Bazaar, --warm-up", { words: ["--warm-up"] }, shopItemCount),
-  noCache: bazaar("Bazaar, no cache", { cache: "off" }, shopItemCount),
-  onEtcd: bazaarOnEngine("Bazaar, log on 3 etcd members", startEtcd, shopItemCount),
-  closed: bazaarWithKeys(defaultBazaar.name, shopItemCount),
+  ours: bazaarSystem(defaultBazaar.name, {}, shopItemCount),
+  standalone: bazaarSystem("Bazaar, standalone", { words: ["--standalone"] }, shopItemCount),
+  warmed: bazaarSystem("Bazaar, --warm-up", { words: ["--warm-up"] }, shopItemCount),
+  noCache: bazaarSystem("Bazaar, no cache", { cache: "off" }, shopItemCount),
+  onEtcd: bazaarWithExternalLog("Bazaar, log on 3 etcd members", startEtcd, shopItemCount),
+  closed: bazaarWithApiKeys(defaultBazaar.name, shopItemCount),
   sqlite: forkedSystem("SQLite, 1 copy", "./peers/sqlite.ts", [...shopFlags, "--tuned"]),
   untuned: forkedSystem("SQLite at its defaults", "./peers/sqlite.ts", shopFlags),
   postgres: forkedSystem("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyFlags),
-  closedPostgres: peerWithKeys("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyFlags),
-  million: filledSystem(1_000_000, 100_000),
+  closedPostgres: peerWithApiKey("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyFlags),
+  million: prefilledSystem(1_000_000, 100_000),
   bare: bareServer,
 } as const;
 
 /**
  * `BAZAAR_BENCH_BASE` is the path of another built checkout of Bazaar to compare with. The default is this checkout.
  */
-const basePath = process.env.BAZAAR_BENCH_BASE;
-const base = basePath === undefined ? {} : { entry: resolve(basePath, "bin/bazaar.mjs") };
+const baseVersionPath = process.env.BAZAAR_BENCH_BASE;
+const baseVersionOptions =
+  baseVersionPath === undefined ? {} : { entry: resolve(baseVersionPath, "bin/bazaar.mjs") };
 
 /** The Bazaar configurations for the waiting-room benchmarks. */
 export const queueSystems = {
   open: bazaarWithSale("Bazaar, open", "open"),
   closed: bazaarWithSale(defaultBazaar.name, "shop"),
   tls: bazaarWithSale("Bazaar, TLS", "tls"),
-  basePolled: basePath === undefined ? undefined : bazaarWithSale("base version", "shop", base),
-  baseOrdered: bazaar(
-    `${basePath === undefined ? "Bazaar" : "base version"}, 64 ordering connections`,
-    base,
+  basePolled:
+    baseVersionPath === undefined ? undefined : bazaarWithSale("base version", "shop", baseVersionOptions),
+  baseOrdered: bazaarSystem(
+    `${baseVersionPath === undefined ? "Bazaar" : "base version"}, 64 ordering connections`,
+    baseVersionOptions,
     shopItemCount,
   ),
 } as const;
@@ -108,15 +114,18 @@ const polledSystems = [
   queueSystems.closed,
   ...(queueSystems.basePolled ? [queueSystems.basePolled] : []),
 ];
-const pollsOrPosts: Workload["measure"] = (server, seconds) =>
+const measurePollsOrBarePosts: Workload["measure"] = (server, seconds) =>
   (server.market === undefined ? closedLoop({ requests: oneItemOrders }) : measurePolls)(server, seconds);
 
-const leaderWarmUp: Workload = { ...warmUp(1, waitForPreferredLeader), systems: [defaultBazaar.name] };
+const leaderWarmUp: Workload = {
+  ...warmUpWorkload(1, waitForPreferredLeader),
+  systems: [defaultBazaar.name],
+};
 
-const bothCaches = [shopSystems.ours.name, shopSystems.noCache.name];
-const readers = [shopSystems.ours.name, bareServer.name];
+const systemsWithAndWithoutCache = [shopSystems.ours.name, shopSystems.noCache.name];
+const readBenchmarkSystems = [shopSystems.ours.name, bareServer.name];
 
-export const groups: readonly Group[] = [
+export const benchmarkGroups: readonly BenchmarkGroup[] = [
   {
     name: "shop",
     title: "Orders with key and customer",
@@ -130,12 +139,12 @@ export const groups: readonly Group[] = [
       shopSystems.warmed,
     ],
     works: [
-      { ...warmUp(1, waitForWarmUp), systems: [shopSystems.warmed.name] },
-      { name: "shop-cold", title: "the first seconds, 64 connections", measure: shopOrders(64) },
-      warmUp(5, shopOrders(64)),
+      { ...warmUpWorkload(1, waitForWarmUp), systems: [shopSystems.warmed.name] },
+      { name: "shop-cold", title: "the first seconds, 64 connections", measure: shopOrderLoad(64) },
+      warmUpWorkload(5, shopOrderLoad(64)),
       leaderWarmUp,
-      { name: "shop-orders", title: "64 connections", times: 2, measure: shopOrders(64) },
-      { name: "shop-512", title: "512 connections", times: 2, measure: shopOrders(512) },
+      { name: "shop-orders", title: "64 connections", times: 2, measure: shopOrderLoad(64) },
+      { name: "shop-512", title: "512 connections", times: 2, measure: shopOrderLoad(512) },
       {
         name: "shop-alone",
         title: "1 connection",
@@ -145,7 +154,7 @@ export const groups: readonly Group[] = [
           shopSystems.sqlite.name,
           shopSystems.untuned.name,
         ],
-        measure: shopOrders(1),
+        measure: shopOrderLoad(1),
       },
     ],
   },
@@ -154,12 +163,12 @@ export const groups: readonly Group[] = [
     title: "Holds on one item",
     systems: [shopSystems.closed, shopSystems.closedPostgres],
     works: [
-      warmUp(3, hotItemHolds(64)),
+      warmUpWorkload(3, hotItemHoldLoad(64)),
       leaderWarmUp,
       {
         name: "hot-holds",
         title: "a buyer's hold and its confirmation, 64 connections",
-        measure: hotItemHolds(64),
+        measure: hotItemHoldLoad(64),
       },
     ],
   },
@@ -168,8 +177,8 @@ export const groups: readonly Group[] = [
     title: "Polls of a sale's queue",
     systems: [bareServer, ...polledSystems],
     works: [
-      warmUp(3, pollsOrPosts),
-      { name: "kept-polls", title: "64 connections", times: 2, measure: pollsOrPosts },
+      warmUpWorkload(3, measurePollsOrBarePosts),
+      { name: "kept-polls", title: "64 connections", times: 2, measure: measurePollsOrBarePosts },
     ],
   },
   {
@@ -178,14 +187,14 @@ export const groups: readonly Group[] = [
     systems: [queueSystems.closed, queueSystems.tls, queueSystems.baseOrdered],
     roundsMax: 1,
     works: [
-      { ...warmUp(3, shopOrders(64)), systems: [queueSystems.baseOrdered.name] },
-      warmUp(1, waitForPreferredLeader),
+      { ...warmUpWorkload(3, shopOrderLoad(64)), systems: [queueSystems.baseOrdered.name] },
+      warmUpWorkload(1, waitForPreferredLeader),
       {
         name: "busy-orders",
         title: "orders, 64 connections",
         systems: [queueSystems.baseOrdered.name],
         times: 2,
-        measure: shopOrders(64),
+        measure: shopOrderLoad(64),
       },
       {
         name: "browser-polls",
@@ -208,14 +217,19 @@ export const groups: readonly Group[] = [
     title: "What the cache gains and costs",
     systems: [shopSystems.ours, shopSystems.noCache, bareServer],
     works: [
-      { ...warmUp(1, shopOrders(64)), systems: bothCaches },
-      { ...warmUp(2, shopReads(64)), systems: readers },
-      { name: "shop-reads", title: "GET of any of 10,000 items", systems: readers, measure: shopReads(64) },
+      { ...warmUpWorkload(1, shopOrderLoad(64)), systems: systemsWithAndWithoutCache },
+      { ...warmUpWorkload(2, shopReadLoad(64)), systems: readBenchmarkSystems },
+      {
+        name: "shop-reads",
+        title: "GET of any of 10,000 items",
+        systems: readBenchmarkSystems,
+        measure: shopReadLoad(64),
+      },
       {
         name: "shop-distant",
         title: "orders with key and customer, 1 connection, 20 ms of network",
-        systems: bothCaches,
-        measure: overNetwork(20, shopOrders(1)),
+        systems: systemsWithAndWithoutCache,
+        measure: withNetworkDelay(20, shopOrderLoad(1)),
       },
     ],
   },
@@ -224,22 +238,22 @@ export const groups: readonly Group[] = [
     title: "Batches",
     systems: [defaultBazaar, forkedSystem(shopSystems.sqlite.name, "./peers/sqlite.ts")],
     works: [
-      { ...batchWork("warm-up", 1_000, ""), isWarmUp: true, times: 3 },
-      batchWork("bulk-batches", 1_000, "all of the same items"),
+      { ...batchWorkload("warm-up", 1_000, ""), isWarmUp: true, times: 3 },
+      batchWorkload("bulk-batches", 1_000, "all of the same items"),
     ],
   },
   {
     name: "million",
     title: "A million items",
     systems: [shopSystems.million],
-    works: [{ ...start, name: "million-start" }],
+    works: [{ ...startupWorkload, name: "million-start" }],
   },
   {
     name: "footprint",
     title: "A new market",
-    systems: [defaultBazaar, bazaar(shopSystems.standalone.name, { words: ["--standalone"] })],
+    systems: [defaultBazaar, bazaarSystem(shopSystems.standalone.name, { words: ["--standalone"] })],
     works: [
-      start,
+      startupWorkload,
       { name: "started", title: "some seconds later", isDuration: true, times: 2, measure: measureIdle },
     ],
   },
@@ -248,7 +262,7 @@ export const groups: readonly Group[] = [
     title: "At rest",
     systems: [defaultBazaar],
     works: [
-      warmUp(1, (server) => measureIdle(server, cacheLimits.unusedMs / 1_000 + 2)),
+      warmUpWorkload(1, (server) => measureIdle(server, cacheLimits.unusedMs / 1_000 + 2)),
       { name: "idle", title: "no requests", isDuration: true, times: 5, measure: measureIdle },
     ],
   },

@@ -28,20 +28,20 @@ const { values } = parseArgs({
 });
 const ordersPerBatch = 500;
 const buyersAtOnce = 50;
-const keyed = { connections: 64, perStep: 1_000, warmUp: 30_000 };
+const keyedOrderLoad = { connections: 64, perStep: 1_000, warmUp: 30_000 };
 const agent = new Agent({ keepAlive: true });
 /** Each search or erasure is repeated `count` times, or until it has used `processorMs` in total. */
-const repetitions = { count: 30, processorMs: 12_000 };
-const lp = { name: "Night Drive LP", quantity: 1 };
-const ticket = { name: "Ticket", quantity: 1 };
-const stock = { priceMinor: 2_500, quantity: 100_000_000 };
+const repetitionLimits = { count: 30, processorMs: 12_000 };
+const recordOrderLine = { name: "Night Drive LP", quantity: 1 };
+const ticketOrderLine = { name: "Ticket", quantity: 1 };
+const priceAndStock = { priceMinor: 2_500, quantity: 100_000_000 };
 const definition = {
   name: "label",
   resource: "items",
   currency: "EUR",
   items: [
-    { ...lp, ...stock, requiresShipping: true },
-    { ...ticket, ...stock },
+    { ...recordOrderLine, ...priceAndStock, requiresShipping: true },
+    { ...ticketOrderLine, ...priceAndStock },
   ],
 };
 const markets: Market[] = [];
@@ -51,7 +51,7 @@ interface Reply<Data> {
   readonly next?: number | string | null;
 }
 
-async function send<Data>({ url }: Market, path: string, body?: object): Promise<Reply<Data>> {
+async function requestJson<Data>({ url }: Market, path: string, body?: object): Promise<Reply<Data>> {
   const headers = { "content-type": "application/json" };
   const response = await fetch(url + path, body && { method: "POST", headers, body: JSON.stringify(body) });
   const text = await response.text();
@@ -59,11 +59,11 @@ async function send<Data>({ url }: Market, path: string, body?: object): Promise
   return JSON.parse(text) as Reply<Data>;
 }
 
-const emailOf = (n: number): string => `buyer.${n}@example.com`;
+const buyerEmail = (n: number): string => `buyer.${n}@example.com`;
 
-const purchase = (n: number): object => ({
-  ...lp,
-  customer: emailOf(n),
+const orderWithAddress = (n: number): object => ({
+  ...recordOrderLine,
+  customer: buyerEmail(n),
   reference: `pi_${(n * 2_654_435_761).toString(36)}`,
   metadata: {
     name: `Buyer ${n}`,
@@ -71,15 +71,17 @@ const purchase = (n: number): object => ({
   },
 });
 
-const batchOf = (orderOf: (n: number) => object) => (market: Market, step: number) =>
-  send(market, "/orders/batch", {
+const batchStep = (orderOf: (n: number) => object) => (market: Market, step: number) =>
+  requestJson(market, "/orders/batch", {
     orders: Array.from({ length: ordersPerBatch }, (_, i) => orderOf(step * ordersPerBatch + i)),
   });
 
 async function checkOut(market: Market, n: number): Promise<void> {
-  const hold = await send<{ id: string }>(market, "/holds", purchase(n));
-  const order = await send<{ number: number }>(market, `/holds/${hold.data.id}/confirm`, {});
-  await send(market, `/orders/${order.data.number}/fulfillments`, { tracking: `DHL 00340434${1e11 + n}` });
+  const hold = await requestJson<{ id: string }>(market, "/holds", orderWithAddress(n));
+  const order = await requestJson<{ number: number }>(market, `/holds/${hold.data.id}/confirm`, {});
+  await requestJson(market, `/orders/${order.data.number}/fulfillments`, {
+    tracking: `DHL 00340434${1e11 + n}`,
+  });
 }
 
 /**
@@ -94,65 +96,65 @@ function placeKeyedOrder({ url }: Market): Promise<number | undefined> {
       response.on("end", () => answered(response.statusCode)).resume(),
     )
       .on("error", failed)
-      .end(JSON.stringify({ ...ticket, customer: `${key.slice(0, 8)}@example.com` }));
+      .end(JSON.stringify({ ...ticketOrderLine, customer: `${key.slice(0, 8)}@example.com` }));
   });
 }
 
 async function placeKeyedOrders(market: Market, count: number): Promise<void> {
   let remaining = count;
   await Promise.all(
-    Array.from({ length: keyed.connections }, async () => {
+    Array.from({ length: keyedOrderLoad.connections }, async () => {
       while (remaining-- > 0) assert.equal(await placeKeyedOrder(market), 200);
     }),
   );
 }
 
 /** Searches for customer `n`'s orders. There are only two, so the search has to scan all other orders too. */
-async function search(market: Market, n: number): Promise<void> {
+async function searchCustomerOrders(market: Market, n: number): Promise<void> {
   let found = 0;
   for (let before: Reply<unknown>["next"] = Number.MAX_SAFE_INTEGER; before; ) {
-    const page: Reply<unknown[]> = await send(market, `/orders?q=${emailOf(n)}&before=${before}`);
+    const page: Reply<unknown[]> = await requestJson(market, `/orders?q=${buyerEmail(n)}&before=${before}`);
     [found, before] = [found + page.data.length, page.next];
   }
   assert.equal(found, 2);
 }
 
-async function erase(market: Market, n: number): Promise<void> {
+async function eraseCustomer(market: Market, n: number): Promise<void> {
   let erased = 0;
   for (let after: string | undefined = "0"; after !== undefined; ) {
-    const body: object = { customer: emailOf(n), after };
-    const { data } = await send<{ orders: number; next?: string }>(market, "/customers/forget", body);
+    const body: object = { customer: buyerEmail(n), after };
+    const { data } = await requestJson<{ orders: number; next?: string }>(market, "/customers/forget", body);
     [erased, after] = [erased + data.orders, data.next];
   }
   assert.equal(erased, 2);
 }
 
-function usedMs(market: Market): number {
+function marketProcessorMs(market: Market): number {
   const { userSeconds, systemSeconds } = processorTime(processTree(market.supervisor.pid ?? assert.fail()));
   return 1_000 * (userSeconds + systemSeconds);
 }
 
-type Step = (market: Market, step: number) => Promise<unknown>;
+type BenchmarkStep = (market: Market, step: number) => Promise<unknown>;
 
 /**
  * Runs `count` operations on each market, `perStep` per call of `run`, and prints the processor time per operation. It
  * stops early once a market has used `maxMs` of processor time.
  */
-async function compare(
+async function measureAndPrint(
   name: string,
   count: number,
   perStep: number,
-  run: Step,
+  run: BenchmarkStep,
   maxMs?: number,
 ): Promise<void> {
   const times = await Promise.all(
     markets.map(async (market) => {
-      const before = usedMs(market);
+      const before = marketProcessorMs(market);
       let steps = 0;
-      while (steps * perStep < count && (maxMs === undefined || usedMs(market) - before < maxMs))
+      while (steps * perStep < count && (maxMs === undefined || marketProcessorMs(market) - before < maxMs))
         await run(market, steps++);
       await waitUntilStored(market);
-      return (usedMs(market) - before) / (steps * perStep);
+      return (marketProcessorMs(market) - before) / (steps * perStep);
     }),
   );
   const [own = 0, other] = times;
@@ -171,28 +173,43 @@ try {
     markets.push(await program.start({ words: values.standalone ? ["--standalone"] : [], definition }));
   }
   printRow("processor time of one", harness ? ["this", "other", "ratio"] : []);
-  await compare(
+  await measureAndPrint(
     "order with an address, in batches",
     Number(values.orders),
     ordersPerBatch,
-    batchOf(purchase),
+    batchStep(orderWithAddress),
   );
-  await compare("hold, confirmation and tracking", Number(values.checkouts), buyersAtOnce, (market, step) =>
-    Promise.all(Array.from({ length: buyersAtOnce }, (_, i) => checkOut(market, step * buyersAtOnce + i))),
+  await measureAndPrint(
+    "hold, confirmation and tracking",
+    Number(values.checkouts),
+    buyersAtOnce,
+    (market, step) =>
+      Promise.all(Array.from({ length: buyersAtOnce }, (_, i) => checkOut(market, step * buyersAtOnce + i))),
   );
-  await compare("search", repetitions.count, 1, search, repetitions.processorMs);
-  await compare("erasure", repetitions.count, 1, erase, repetitions.processorMs);
-  await compare(
+  await measureAndPrint(
+    "search",
+    repetitionLimits.count,
+    1,
+    searchCustomerOrders,
+    repetitionLimits.processorMs,
+  );
+  await measureAndPrint("erasure", repetitionLimits.count, 1, eraseCustomer, repetitionLimits.processorMs);
+  await measureAndPrint(
     "order without texts, in batches",
     Number(values.orders),
     ordersPerBatch,
-    batchOf(() => ticket),
+    batchStep(() => ticketOrderLine),
   );
   await Promise.all(
-    markets.map((market) => placeKeyedOrders(market, keyed.warmUp).then(() => waitUntilStored(market))),
+    markets.map((market) =>
+      placeKeyedOrders(market, keyedOrderLoad.warmUp).then(() => waitUntilStored(market)),
+    ),
   );
-  await compare("single order with a key and a customer", Number(values.keyed), keyed.perStep, (market) =>
-    placeKeyedOrders(market, keyed.perStep),
+  await measureAndPrint(
+    "single order with a key and a customer",
+    Number(values.keyed),
+    keyedOrderLoad.perStep,
+    (market) => placeKeyedOrders(market, keyedOrderLoad.perStep),
   );
 } finally {
   for (const market of markets) await market.close();

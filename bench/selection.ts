@@ -1,11 +1,14 @@
 /** Selects the systems and workloads to run from the names given to `--only`. */
 import type { HeadlineRow } from "./headline-table.ts";
-import { measurementsFor } from "./headline-table.ts";
-import type { Group } from "./scenarios.ts";
+import { listRequiredMeasurements } from "./headline-table.ts";
+import type { BenchmarkGroup } from "./scenarios.ts";
 import type { Workload } from "./works.ts";
 
 /** Lists the names that `--only` accepts: those of table rows, benchmark groups and workloads. */
-export function knownNames(groups: readonly Group[], rows: readonly HeadlineRow[]): readonly string[] {
+export function listBenchmarkNames(
+  groups: readonly BenchmarkGroup[],
+  rows: readonly HeadlineRow[],
+): readonly string[] {
   return [...rows, ...groups, ...groups.flatMap(({ works }) => works)].map(({ name }) => name);
 }
 
@@ -14,15 +17,15 @@ export function knownNames(groups: readonly Group[], rows: readonly HeadlineRow[
  * row of the results table compares. Warm-ups are always included.
  */
 export function selectBenchmarks(
-  groups: readonly Group[],
+  groups: readonly BenchmarkGroup[],
   rows: readonly HeadlineRow[],
   names: readonly string[],
-): readonly Group[] {
+): readonly BenchmarkGroup[] {
   const narrowed = (work: Workload): Workload | readonly Workload[] => {
     if (work.isWarmUp || names.includes(work.name)) return work;
     const systems = rows
       .filter((row) => names.includes(row.name))
-      .flatMap(measurementsFor)
+      .flatMap(listRequiredMeasurements)
       .flatMap((side) => (side.work === work.name ? side.system : []));
     return systems.length === 0 ? [] : { ...work, systems };
   };

@@ -5,11 +5,11 @@
 import { randomUUID } from "node:crypto";
 import { Market, type MarketOptions } from "../lab/harness/market.ts";
 import type { EngineServers } from "../test/proof/engine-log.ts";
-import { ordersOf } from "../test/proof/large-market.ts";
-import { measure, wrkScript } from "./load.ts";
+import { countOrders } from "../test/proof/large-market.ts";
+import { runWrk, wrkScript } from "./load.ts";
 import { processTree } from "./processes.ts";
 import { startProgram } from "./program.ts";
-import { batches, itemCount, shopOrigin, unitsPerItem } from "./workload.ts";
+import { buildBatchRequests, itemCount, shopOrigin, unitsPerItem } from "./workload.ts";
 
 export interface Server {
   readonly url: string;
@@ -27,7 +27,7 @@ export interface Server {
   close(): Promise<void>;
 }
 
-export interface System {
+export interface BenchmarkSystem {
   readonly name: string;
   /** Called once, before the first start. */
   readonly prepare?: () => Promise<void>;
@@ -48,20 +48,20 @@ export interface StartedMessage {
  * Defines a system that is started by forking a script. The script must send a `StartedMessage`, and exit when this
  * process disconnects.
  */
-export function forkedSystem(name: string, program: string, words: readonly string[] = []): System {
-  return { name, start: () => startForked(program, words) };
+export function forkedSystem(name: string, program: string, words: readonly string[] = []): BenchmarkSystem {
+  return { name, start: () => startForkedServer(program, words) };
 }
 
 /** Defines a baseline system that has an API key, and accepts holds only from buyers whose token that key signed. */
-export function peerWithKeys(name: string, program: string, words: readonly string[]): System {
+export function peerWithApiKey(name: string, program: string, words: readonly string[]): BenchmarkSystem {
   const secret = `bzk_1_${randomUUID()}`;
   return {
     name,
-    start: async () => ({ ...(await startForked(program, [...words, "--secret", secret])), secret }),
+    start: async () => ({ ...(await startForkedServer(program, [...words, "--secret", secret])), secret }),
   };
 }
 
-export async function startForked(file: string, words: readonly string[] = []): Promise<Server> {
+export async function startForkedServer(file: string, words: readonly string[] = []): Promise<Server> {
   const program = startProgram(file, words);
   const { url, pids } = (await program.reply()) as StartedMessage;
   return {
@@ -74,7 +74,7 @@ export async function startForked(file: string, words: readonly string[] = []): 
   };
 }
 
-async function marketParts(market: Market): Promise<ReadonlyMap<string, readonly number[]>> {
+async function listMarketPidsByRole(market: Market): Promise<ReadonlyMap<string, readonly number[]>> {
   const { leader, processes } = await market.status();
   const parts = new Map<string, number[]>([["supervisor", [market.supervisor.pid ?? 0]]]);
   for (const { name, role, pid } of processes) {
@@ -87,12 +87,12 @@ async function marketParts(market: Market): Promise<ReadonlyMap<string, readonly
   return parts;
 }
 
-function serverOf(market: Market, startSeconds: number, close: () => Promise<void>): Server {
-  return { url: market.url, market, startSeconds, parts: () => marketParts(market), close };
+function marketAsServer(market: Market, startSeconds: number, close: () => Promise<void>): Server {
+  return { url: market.url, market, startSeconds, parts: () => listMarketPidsByRole(market), close };
 }
 
 /** Builds a market definition with the given number of items. */
-function definition(items: number): object {
+function marketDefinition(items: number): object {
   const all = Array.from({ length: items }, (_, i) => {
     return { name: `item ${i + 1}`, priceMinor: 100 + (i % 1_000), quantity: unitsPerItem };
   });
@@ -100,13 +100,13 @@ function definition(items: number): object {
 }
 
 /** Defines a benchmark system that starts a fresh Bazaar market in each round. */
-export function bazaar(name: string, options: MarketOptions = {}, items = itemCount): System {
+export function bazaarSystem(name: string, options: MarketOptions = {}, items = itemCount): BenchmarkSystem {
   return {
     name,
     start: async () => {
       const began = performance.now();
-      const market = await Market.start({ definition: definition(items), ...options });
-      return serverOf(market, (performance.now() - began) / 1_000, () => market.close());
+      const market = await Market.start({ definition: marketDefinition(items), ...options });
+      return marketAsServer(market, (performance.now() - began) / 1_000, () => market.close());
     },
   };
 }
@@ -115,10 +115,10 @@ export function bazaar(name: string, options: MarketOptions = {}, items = itemCo
  * Defines a benchmark system that starts a fresh market in each round. The market requires API keys, allows the shop's
  * origin, and has the default limits for buyers.
  */
-export function bazaarWithKeys(name: string, items: number): System {
+export function bazaarWithApiKeys(name: string, items: number): BenchmarkSystem {
   const token = randomUUID();
   const words = ["--access", "shop", "--allow-origin", shopOrigin];
-  const { start } = bazaar(name, { words, environment: { BAZAAR_TOKEN: token } }, items);
+  const { start } = bazaarSystem(name, { words, environment: { BAZAAR_TOKEN: token } }, items);
   return {
     name,
     start: async () => {
@@ -143,11 +143,11 @@ export function bazaarWithKeys(name: string, items: number): System {
 /**
  * Defines a benchmark system that starts a fresh market in each round, with its log on new etcd or PostgreSQL servers.
  */
-export function bazaarOnEngine(
+export function bazaarWithExternalLog(
   name: string,
   startEngine: () => Promise<EngineServers>,
   items = itemCount,
-): System {
+): BenchmarkSystem {
   return {
     name,
     start: async () => {
@@ -155,8 +155,8 @@ export function bazaarOnEngine(
       const engine = await startEngine();
       const words = ["--log", engine.url];
       try {
-        const market = await Market.start({ definition: definition(items), words });
-        return serverOf(market, (performance.now() - began) / 1_000, async () => {
+        const market = await Market.start({ definition: marketDefinition(items), words });
+        return marketAsServer(market, (performance.now() - began) / 1_000, async () => {
           await market.close();
           await engine.close();
         });
@@ -169,21 +169,29 @@ export function bazaarOnEngine(
 }
 
 /** Defines a benchmark system whose market is filled with items and orders once, and restarted in each round. */
-export function filledBazaar(name: string, { items, orders }: { items: number; orders: number }): System {
+export function prefilledBazaar(
+  name: string,
+  { items, orders }: { items: number; orders: number },
+): BenchmarkSystem {
   let market: Market | undefined;
   return {
     name,
     prepare: async () => {
-      market = await Market.start({ definition: definition(items) });
-      const load = { url: market.url, connections: 4, seconds: 1, script: wrkScript(batches(1_000, items)) };
-      while ((await ordersOf(market)) < orders) await measure(load);
+      market = await Market.start({ definition: marketDefinition(items) });
+      const load = {
+        url: market.url,
+        connections: 4,
+        seconds: 1,
+        script: wrkScript(buildBatchRequests(1_000, items)),
+      };
+      while ((await countOrders(market)) < orders) await runWrk(load);
       await market.stop();
     },
     start: async () => {
       if (market === undefined) throw new Error("the market was not prepared");
       const startMs = await market.up();
       const running = market;
-      return { ...serverOf(running, startMs / 1_000, () => running.stop()), items };
+      return { ...marketAsServer(running, startMs / 1_000, () => running.stop()), items };
     },
     dispose: async () => await market?.close(),
   };

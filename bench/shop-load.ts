@@ -4,12 +4,12 @@
  * the processors with the server.
  */
 import { randomInt } from "node:crypto";
-import { buyerToken } from "../lab/harness/buyer-token.ts";
+import { createBuyerToken } from "../lab/harness/buyer-token.ts";
 import { customerCount, shopItemCount, shopOrigin } from "./workload.ts";
 import { scriptedLoop, type Workload } from "./works.ts";
 
 /** The Lua that begins each script. Every run has its own seed, so that it repeats no idempotency key of the previous run. */
-const preamble = (): string => `
+const luaPreamble = (): string => `
 local random = math.random
 math.randomseed(${randomInt(2 ** 47)})
 local function post(path, headers, body)
@@ -22,9 +22,9 @@ local function post(path, headers, body)
 end`;
 
 /** A workload in which each request orders one unit of a random item for a random customer. */
-export function shopOrders(connections: number): Workload["measure"] {
+export function shopOrderLoad(connections: number): Workload["measure"] {
   return (server, seconds) => {
-    const script = `${preamble()}
+    const script = `${luaPreamble()}
 request = function()
   local order = '{"lines":[{"id":%d,"quantity":1}],"customer":"customer-%d"}'
   return post("/orders", "", string.format(order, random(${shopItemCount}), random(${customerCount})))
@@ -39,15 +39,15 @@ const tokenLifetimeMs = 3_600_000;
  * A checkout workload on a single item. A buyer's browser holds one unit, using the buyer's token. The shop's server
  * then confirms the hold, using its API key. Each confirmed hold, which takes two requests, counts as one operation.
  */
-export function hotItemHolds(connections: number): Workload["measure"] {
+export function hotItemHoldLoad(connections: number): Workload["measure"] {
   return (server, seconds) => {
     const { secret } = server;
     if (secret === undefined) throw new Error("this system has no key");
     const expiresAtMs = Date.now() + tokenLifetimeMs;
     const tokens = Array.from({ length: customerCount }, (_, i) =>
-      buyerToken(secret, `customer-${i + 1}`, expiresAtMs),
+      createBuyerToken(secret, `customer-${i + 1}`, expiresAtMs),
     );
-    const script = `${preamble()}
+    const script = `${luaPreamble()}
 local buyers, ids = {}, {}
 operations = 0
 init = function(args)
@@ -71,7 +71,7 @@ end`;
 /**
  * A workload that reads items in random order. In sequential order, a slightly too small cache would miss every time.
  */
-export function shopReads(connections: number): Workload["measure"] {
+export function shopReadLoad(connections: number): Workload["measure"] {
   const script = `
 local random, requests = math.random, {}
 init = function(args)

@@ -11,7 +11,7 @@ import { join } from "node:path";
  * The clean-up script. $0 is the directory. It reads the servers' pids from standard input, which closes when this
  * process exits. A server has exited once its /proc/PID/cmdline is empty, which is true even of a zombie.
  */
-const guardScript = `
+const cleanupScript = `
 servers=
 while read -r pid; do servers="$servers $pid"; done
 for pid in $servers; do
@@ -22,12 +22,12 @@ rm -rf -- "$0"`;
 
 export class TemporaryDirectory {
   readonly path: string;
-  readonly #guard: ChildProcess;
+  readonly #cleanupShell: ChildProcess;
 
   constructor(name: string) {
     this.path = mkdtempSync(join(tmpdir(), `bazaar-bench-${name}-`));
     // The shell is detached so that Ctrl-C does not kill it.
-    this.#guard = spawn("sh", ["-c", guardScript, this.path], {
+    this.#cleanupShell = spawn("sh", ["-c", cleanupScript, this.path], {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,
     });
@@ -38,12 +38,12 @@ export class TemporaryDirectory {
    * that signal. If the server exits by itself, this process must exit too.
    */
   addServer(pid: number): void {
-    this.#guard.stdin?.write(`${pid}\n`);
+    this.#cleanupShell.stdin?.write(`${pid}\n`);
   }
 
   /** Removes the directory. The server that ran in it must have exited. */
   remove(): void {
-    this.#guard.kill("SIGKILL");
+    this.#cleanupShell.kill("SIGKILL");
     rmSync(this.path, { recursive: true, force: true });
   }
 }

@@ -2,7 +2,7 @@
  * The requests that the benchmarks send. Bazaar, the baseline databases and the bare HTTP server all get the same ones.
  */
 
-export interface Request {
+export interface BenchmarkRequest {
   readonly method: "GET" | "POST";
   readonly path: string;
   /** The request body, as JSON. */
@@ -31,15 +31,19 @@ const scatteredIndexes = (count: number, length = count): number[] =>
 
 const orderBody = (id: number): string => `{"lines":[{"id":${id},"quantity":1}],"type":"buy"}`;
 
-const order = (id: number): Request => ({ method: "POST", path: "/orders", body: orderBody(id) });
+const orderRequest = (id: number): BenchmarkRequest => ({
+  method: "POST",
+  path: "/orders",
+  body: orderBody(id),
+});
 
-export const oneItemOrders: readonly Request[] = [order(1)];
+export const oneItemOrders: readonly BenchmarkRequest[] = [orderRequest(1)];
 
 /**
  * Builds ten batch requests of `orders` orders each. The orders cycle through the items, so consecutive batches share
  * no item if there are enough items for both.
  */
-export function batches(orders: number, itemsMax = itemCount): readonly Request[] {
+export function buildBatchRequests(orders: number, itemsMax = itemCount): readonly BenchmarkRequest[] {
   const items = scatteredIndexes(Math.min(itemCount, itemsMax));
   return Array.from({ length: 10 }, (_, batch) => {
     const bodies = Array.from({ length: orders }, (_, i) =>

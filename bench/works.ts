@@ -2,10 +2,10 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, poll } from "../lab/harness/wait.ts";
-import { measure, wrkScript } from "./load.ts";
+import { runWrk, wrkScript } from "./load.ts";
 import type { Measurement } from "./measurement.ts";
 import type { Server } from "./servers.ts";
-import { itemCount, type Request } from "./workload.ts";
+import { type BenchmarkRequest, itemCount } from "./workload.ts";
 
 export interface Workload {
   readonly name: string;
@@ -23,8 +23,8 @@ export interface Workload {
   readonly measure: (server: Server, seconds: number) => Promise<Measurement>;
 }
 
-interface ClosedLoop {
-  readonly requests: readonly Request[];
+interface ClosedLoopOptions {
+  readonly requests: readonly BenchmarkRequest[];
   readonly connections?: number;
   readonly operationsPerRequest?: number;
 }
@@ -34,7 +34,7 @@ export function closedLoop({
   requests,
   connections = 64,
   operationsPerRequest = 1,
-}: ClosedLoop): Workload["measure"] {
+}: ClosedLoopOptions): Workload["measure"] {
   return scriptedLoop(wrkScript(requests), connections, operationsPerRequest);
 }
 
@@ -45,7 +45,7 @@ export function scriptedLoop(
   operationsPerRequest: number,
 ): Workload["measure"] {
   return async ({ url }, seconds) => {
-    const measured = await measure({ url, connections, seconds, script });
+    const measured = await runWrk({ url, connections, seconds, script });
     const { requestsPerSecond, operationsPerSecond, p50Ms, p99Ms, errors } = measured;
     const succeeded = Math.max(0, requestsPerSecond * seconds - errors);
     const operations =
@@ -58,7 +58,7 @@ export function scriptedLoop(
  * Wraps a workload so that it runs with an added round-trip time of `roundTripMs` between each front-end and the
  * market's other processes.
  */
-export function overNetwork(roundTripMs: number, measureWork: Workload["measure"]): Workload["measure"] {
+export function withNetworkDelay(roundTripMs: number, measureWork: Workload["measure"]): Workload["measure"] {
   return async (server, seconds) => {
     const { market } = server;
     if (market === undefined) throw new Error("this system has no front-end");
@@ -77,7 +77,7 @@ export function overNetwork(roundTripMs: number, measureWork: Workload["measure"
  * A workload of orders that each have an `Idempotency-Key`, like those of the client library. Every replica has to look
  * up and store each key.
  */
-export const keyedOrders: Workload["measure"] = (server, seconds) => {
+export const measureKeyedOrders: Workload["measure"] = (server, seconds) => {
   const script = `
 local n = 0
 request = function()
@@ -112,7 +112,7 @@ export const waitForPreferredLeader: Workload["measure"] = async ({ market }) =>
 
 /** Waits until a market started with `--warm-up` has finished warming up, and then idles for `seconds`. */
 export const waitForWarmUp: Workload["measure"] = async (server, seconds) => {
-  if (!(await poll(async () => server.market?.said.includes("warmed up"), 120_000)))
+  if (!(await poll(async () => server.market?.supervisorOutput.includes("warmed up"), 120_000)))
     throw new Error("the market did not warm up");
   return await measureIdle(server, seconds);
 };
@@ -123,7 +123,7 @@ export const measureIdle: Workload["measure"] = async (_, seconds) => {
   return { operations: 1, seconds, errors: 0 };
 };
 
-export const startTime: Workload["measure"] = async ({ startSeconds }) => {
+export const reportStartupTime: Workload["measure"] = async ({ startSeconds }) => {
   if (startSeconds === undefined) throw new Error("this system has no start time");
   return { operations: 1, seconds: startSeconds, errors: 0 };
 };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { features } from "../src/app/features.ts";
-import { featureFolders, loadParts } from "./feature-parts.ts";
+import { featureFolders, loadFeatureParts } from "./feature-parts.ts";
 
 test("every folder in lab/features is named after a feature in src/app/features.ts, so that the simulator can find it", () => {
   const names: readonly string[] = features.map(({ name }) => name);
@@ -12,9 +12,9 @@ test("every folder in lab/features is named after a feature in src/app/features.
 });
 
 test("loadParts skips features that lack the requested file, and throws if a file lacks the export named after it", async () => {
-  assert.deepEqual(await loadParts("absent.ts"), []);
+  assert.deepEqual(await loadFeatureParts("absent.ts"), []);
   await assert.rejects(
-    loadParts("random-holds.test-support.ts"),
+    loadFeatureParts("random-holds.test-support.ts"),
     /the export `random-holds` of lab\/features\/holds\//,
   );
 });

@@ -15,13 +15,13 @@ import { basename } from "node:path";
 import { present } from "../src/lib/assert.ts";
 import { moduleUrl } from "../src/lib/module-url.ts";
 
-const root = new URL("features/", import.meta.url);
+const featuresRoot = new URL("features/", import.meta.url);
 
 /** The folders below `parent`, at any depth. Each path ends in a slash. */
-function foldersIn(parent: string): readonly string[] {
-  return readdirSync(new URL(parent, root), { withFileTypes: true })
+function listFoldersRecursively(parent: string): readonly string[] {
+  return readdirSync(new URL(parent, featuresRoot), { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
-    .flatMap(({ name }) => [`${parent}${name}/`, ...foldersIn(`${parent}${name}/`)]);
+    .flatMap(({ name }) => [`${parent}${name}/`, ...listFoldersRecursively(`${parent}${name}/`)]);
 }
 
 /**
@@ -29,14 +29,17 @@ function foldersIn(parent: string): readonly string[] {
  * several features, the additional ones have subfolders here, such as orders/returns.
  */
 export const featureFolders: ReadonlyMap<string, string> = new Map(
-  foldersIn("").map((folder) => [folder === "waiting-room/" ? "sales" : basename(folder), folder]),
+  listFoldersRecursively("").map((folder) => [
+    folder === "waiting-room/" ? "sales" : basename(folder),
+    folder,
+  ]),
 );
 
 /**
  * Imports `file` from each feature's folder that has it, in the sequence of `features`, and returns the export named
  * after the file: `model` from `model.ts`, and so on.
  */
-export async function loadParts<Part>(
+export async function loadFeatureParts<Part>(
   file: string,
   features: readonly string[] = [...featureFolders.keys()].sort(),
 ): Promise<readonly Part[]> {

@@ -17,7 +17,7 @@ export interface Schema {
 }
 
 /** How the object that the client library returns differs from the JSON in the server's reply. */
-interface Differences {
+interface ClientOverrides {
   readonly omitted?: readonly string[];
   /** Fields that the schema requires, but that older servers do not send. */
   readonly optional?: readonly string[];
@@ -37,13 +37,13 @@ interface Differences {
 
 /** The client omits these fields: the decimal amounts are inexact, and the other fields repeat an order's only line. */
 const redundantFields = ["price", "total", "name", "quantity"];
-const secret = `f.optionalText(from, "secret")`;
+const secretFieldExpression = `f.optionalText(from, "secret")`;
 
 /**
  * The reply schemas to generate parsers for. The change feed's schemas, and all schemas that are referenced, get
  * parsers too.
  */
-const replies: Readonly<Record<string, Differences>> = {
+const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
   Item: {
     omitted: ["price"],
     alwaysPresent: [
@@ -62,7 +62,7 @@ const replies: Readonly<Record<string, Differences>> = {
       side: `f.side(from, "type")`,
       at: "String(from.at)",
       grandTotalMinor: `f.integer(from, "grandTotalMinor" in from ? "grandTotalMinor" : "totalMinor")`,
-      secret,
+      secret: secretFieldExpression,
     },
   },
   Hold: {
@@ -70,7 +70,11 @@ const replies: Readonly<Record<string, Differences>> = {
     optional: ["version"],
     alwaysPresent: ["reference", "customer", "endedAt", "order"],
   },
-  Webhook: { omitted: ["addedAt", "failingSince"], alwaysPresent: ["error"], computed: { secret } },
+  Webhook: {
+    omitted: ["addedAt", "failingSince"],
+    alwaysPresent: ["error"],
+    computed: { secret: secretFieldExpression },
+  },
   PackingOrder: {},
   ImportedParcels: {},
   Imported: {
@@ -101,11 +105,12 @@ const replies: Readonly<Record<string, Differences>> = {
   RemovedEntries: {},
 };
 
-const nameOf = ({ $ref }: Schema): string => present($ref?.split("/").at(-1), "a reference to a schema");
+const referencedSchemaName = ({ $ref }: Schema): string =>
+  present($ref?.split("/").at(-1), "a reference to a schema");
 const enumValuesOf = (schema?: Schema): readonly string[] =>
   schema?.enum ?? (schema?.const ? [schema.const] : []);
 const capitalise = (word: string): string => word.replace(/^./, (first) => first.toUpperCase());
-const block = (lines: readonly string[], indent = ""): string =>
+const formatObjectLiteral = (lines: readonly string[], indent = ""): string =>
   `{\n${lines.map((line) => `${indent}  ${line},\n`).join("")}${indent}}`;
 
 export function generateParsers(schemas: Readonly<Record<string, Schema>>): string {
@@ -120,7 +125,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
   function fieldParser(schema: Schema, name: string, hasSums = false): string {
     const words = enumValuesOf(schema);
     if (words.length > 0) return `f.word<${words.map((word) => `"${word}"`).join(" | ")}>`;
-    if (schema.$ref) return `f.nested(${objectParser(nameOf(schema))})`;
+    if (schema.$ref) return `f.nested(${objectParser(referencedSchemaName(schema))})`;
     if (schema.properties) return `f.nested(${objectParser(name, schema, { hasSums })})`;
     if (schema.items) return `f.each(${fieldParser(schema.items, name, hasSums)})`;
     if (schema.additionalProperties?.type === "string") return "f.textMap";
@@ -132,7 +137,11 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
   }
 
   /** Generates the parser function for an object schema, and returns the function's name. */
-  function objectParser(name: string, schema = named(name), differences = replies[name] ?? {}): string {
+  function objectParser(
+    name: string,
+    schema = named(name),
+    differences = overridesByReplySchema[name] ?? {},
+  ): string {
     const { omitted, optional, alwaysPresent, defaults = {}, computed = {}, hasSums } = differences;
     const members = Object.entries(computed).map(([field, expression]) => `${field}: ${expression}`);
     const optionalMembers: string[] = [];
@@ -149,24 +158,29 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
       else optionalMembers.push(`${field}: ${parser}`);
     }
     if (optionalMembers.length > 0) {
-      declarations.set(`optionalOf${name}`, `export const optionalOf${name} = ${block(optionalMembers)};`);
+      declarations.set(
+        `optionalOf${name}`,
+        `export const optionalOf${name} = ${formatObjectLiteral(optionalMembers)};`,
+      );
       members.push(`...f.optionalFields(from, optionalOf${name})`);
     }
-    const body = `  const from = f.fields(value, "${name.replaceAll("_", ".")}");\n  return ${block(members, "  ")};`;
+    const body = `  const from = f.fields(value, "${name.replaceAll("_", ".")}");\n  return ${formatObjectLiteral(members, "  ")};`;
     declarations.set(name, `export function parse${name}(value: unknown) {\n${body}\n}`);
     return `parse${name}`;
   }
 
-  for (const name of Object.keys(replies)) objectParser(name);
+  for (const name of Object.keys(overridesByReplySchema)) objectParser(name);
 
   const common = { omitted: ["id", "position", "at", "stock", "by", "note"] };
   const changes = present(named("Change").oneOf, "the kinds of changes")
-    .map(nameOf)
+    .map(referencedSchemaName)
     .map(
       (name) => `"${enumValuesOf(named(name).properties?.kind)}": ${objectParser(name, named(name), common)}`,
     );
 
-  const errors = present(named("Error").properties?.error?.oneOf, "the kinds of errors").map(nameOf);
+  const errors = present(named("Error").properties?.error?.oneOf, "the kinds of errors").map(
+    referencedSchemaName,
+  );
   const refusals = errors.map((name) => {
     const { code: _code, message: _message, reason, ...facts } = named(name).properties ?? {};
     const parsers = Object.entries(facts).map(
@@ -179,7 +193,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
   return [
     '/** Generated by `npm run api-types` from the descriptions of the routes. */\nimport * as f from "./fields.ts";',
     ...declarations.values(),
-    `/** By kind: parses what a change has besides the fields of all changes. */\nexport const changeParsers = ${block(changes)};`,
-    `/** By reason: the fields that explain a refusal. */\nexport const refusalDetails = ${block(refusals)} as const;\n`,
+    `/** By kind: parses what a change has besides the fields of all changes. */\nexport const changeParsers = ${formatObjectLiteral(changes)};`,
+    `/** By reason: the fields that explain a refusal. */\nexport const refusalDetails = ${formatObjectLiteral(refusals)} as const;\n`,
   ].join("\n\n");
 }

@@ -7,21 +7,21 @@ import { test } from "node:test";
 import { adaptForGenerators } from "../src/api/openapi/for-generators.ts";
 import { longTest } from "../src/lib/depth.test-support.ts";
 import {
-  clientParsers,
+  apiDescription,
   clientParsersFile,
-  clientTypes,
   clientTypesFile,
-  description,
-  typesOf,
+  generateClientParsers,
+  generateClientTypes,
+  generateTypes,
 } from "./api-types.ts";
-import { environment, root } from "./check.ts";
+import { root, toolEnvironment } from "./check.ts";
 
 test("the client's generated types and parsers match the routes (update them with `npm run api-types`)", async () => {
-  assert.equal(readFileSync(clientTypesFile, "utf8"), await clientTypes());
-  assert.equal(readFileSync(clientParsersFile, "utf8"), clientParsers());
+  assert.equal(readFileSync(clientTypesFile, "utf8"), await generateClientTypes());
+  assert.equal(readFileSync(clientParsersFile, "utf8"), generateClientParsers());
 });
 
-const program = `
+const sampleClientSource = `
 import createClient from "openapi-fetch";
 import type { paths, webhooks } from "./api.ts";
 
@@ -82,8 +82,8 @@ longTest(
     const directory = mkdtempSync(join(tmpdir(), "bazaar-api-types-"));
     t.after(() => rmSync(directory, { recursive: true }));
     symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
-    writeFileSync(join(directory, "api.ts"), await typesOf(adaptForGenerators(description)));
-    writeFileSync(join(directory, "program.mts"), program);
+    writeFileSync(join(directory, "api.ts"), await generateTypes(adaptForGenerators(apiDescription)));
+    writeFileSync(join(directory, "program.mts"), sampleClientSource);
     const flags = [
       "--strict",
       "--noEmit",
@@ -94,7 +94,7 @@ longTest(
     ];
     const { status, stdout } = spawnSync("tsc", [...flags, "program.mts"], {
       cwd: directory,
-      env: environment,
+      env: toolEnvironment,
       encoding: "utf8",
     });
     assert.deepEqual([stdout, status], ["", 0]);

@@ -15,13 +15,13 @@ const tsc = "node_modules/typescript/bin/tsc";
  * Runs a script with the current Node executable. If the script fails, the build exits with its status; the script has
  * already printed the error.
  */
-function run(...words: readonly string[]): void {
+function runScript(...words: readonly string[]): void {
   const { status, error } = spawnSync(process.execPath, words, { cwd: root, stdio: "inherit" });
   if (error !== undefined) throw error;
   if (status !== 0) process.exit(status ?? 1);
 }
 
-function filesIn(folder: string): ReadonlyMap<string, Buffer> {
+function readFilesRecursively(folder: string): ReadonlyMap<string, Buffer> {
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name));
@@ -48,18 +48,21 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 
-run(tsc, "-p", "tsconfig.dist.json", "--outDir", newDirectory);
-run(tsc, "-p", "tsconfig.client.json", "--noCheck", "--outDir", newDirectory);
-run("scripts/client-package.ts", newDirectory);
+runScript(tsc, "-p", "tsconfig.dist.json", "--outDir", newDirectory);
+runScript(tsc, "-p", "tsconfig.client.json", "--noCheck", "--outDir", newDirectory);
+runScript("scripts/client-package.ts", newDirectory);
 for (const path of ["src/ui/manual/reference.html", "src/ui/manual/search.html", "src/ui/manual/manual.css"])
   copyFileSync(join(root, path), join(newDirectory, path));
-run("scripts/pages.ts", newDirectory);
-run("scripts/bundle.ts", join(newDirectory, "bundles/market"));
+runScript("scripts/pages.ts", newDirectory);
+runScript("scripts/bundle.ts", join(newDirectory, "bundles/market"));
 const [status] = await once(playground, "exit");
 if (status !== 0) process.exit(1);
 
 // The swap takes two renames, and a process that starts between them finds no files. So skip the swap if nothing has
 // changed.
-if (existsSync(directory) && !isDeepStrictEqual(filesIn(newDirectory), filesIn(directory)))
+if (
+  existsSync(directory) &&
+  !isDeepStrictEqual(readFilesRecursively(newDirectory), readFilesRecursively(directory))
+)
   renameSync(directory, oldDirectory);
 if (!existsSync(directory)) renameSync(newDirectory, directory);

@@ -29,15 +29,19 @@ const programs: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Files that the programs read at run time. They are copied next to the bundles. */
-const documents = ["src/ui/manual/reference.html", "src/ui/manual/search.html", "src/ui/manual/manual.css"];
+const runtimeAssets = [
+  "src/ui/manual/reference.html",
+  "src/ui/manual/search.html",
+  "src/ui/manual/manual.css",
+];
 
 /** The `up` subcommand is the only part of the CLI bundle that runs for long. It never loads the other subcommands. */
-const supervisor = "src/cli/subcommands/up.ts";
+const supervisorModule = "src/cli/subcommands/up.ts";
 
 /**
- * Modules that are needed only during startup. `loadLater` skips them, because preloading them would only waste memory.
+ * Modules that are needed only during startup. `generatePreloadCode` skips them, because preloading them would only waste memory.
  */
-const startParts = [
+const startupOnlyModules = [
   "src/cli/startup/start-guard.ts",
   "src/cli/startup/auto-restore.ts",
   "src/processes/supervisor/warm-up.ts",
@@ -50,7 +54,7 @@ const startParts = [
  * How long after startup a program preloads its remaining chunks. This must be before it writes its compile cache
  * (src/cli/programs/run-role.ts).
  */
-const partsAfterMs = 2_500;
+const preloadDelayMs = 2_500;
 
 /**
  * Importing one of Node's modules as an ES module evaluates all its getters, which load further modules: `WebSocket` of `node:http`
@@ -69,7 +73,7 @@ const lazyExports: Plugin = {
   },
 };
 
-const nameOf = (program: string): string => basename(program, ".ts");
+const programName = (program: string): string => basename(program, ".ts");
 
 /** Bundles one program, and returns the paths of its source files. */
 async function bundle(program: string, directory: string): Promise<readonly string[]> {
@@ -89,13 +93,16 @@ async function bundle(program: string, directory: string): Promise<readonly stri
     logLevel: "warning",
   });
   const parts = Object.entries(metafile.outputs).filter(([, { entryPoint }]) => entryPoint !== undefined);
-  const resident = parts.some(([, { entryPoint }]) => entryPoint === supervisor) ? supervisor : program;
-  const isSubcommand = (path: string): boolean => dirname(path) === dirname(supervisor);
+  const resident = parts.some(([, { entryPoint }]) => entryPoint === supervisorModule)
+    ? supervisorModule
+    : program;
+  const isSubcommand = (path: string): boolean => dirname(path) === dirname(supervisorModule);
   const later = parts.flatMap(([path, { entryPoint = "" }]) =>
-    [program, ...startParts].includes(entryPoint) || isSubcommand(entryPoint) ? [] : [basename(path)],
+    [program, ...startupOnlyModules].includes(entryPoint) || isSubcommand(entryPoint) ? [] : [basename(path)],
   );
   for (const [path, { entryPoint }] of parts)
-    if (entryPoint === resident && later.length > 0) appendFileSync(join(root, path), loadLater(later));
+    if (entryPoint === resident && later.length > 0)
+      appendFileSync(join(root, path), generatePreloadCode(later));
   return Object.keys(metafile.inputs).filter((path) => !path.startsWith("builtin:"));
 }
 
@@ -103,33 +110,35 @@ async function bundle(program: string, directory: string): Promise<readonly stri
  * Returns code that preloads a program's remaining chunks soon after startup, even if nothing needs them yet.
  * Installing a new version while the program runs deletes the old chunk files.
  */
-function loadLater(parts: readonly string[]): string {
+function generatePreloadCode(parts: readonly string[]): string {
   const imports = parts.map((part) => `import("./${part}").catch(() => {});`);
-  return `setTimeout(() => { ${imports.join(" ")} }, ${partsAfterMs}).unref();\n`;
+  return `setTimeout(() => { ${imports.join(" ")} }, ${preloadDelayMs}).unref();\n`;
 }
 
-const beganMs = Date.now();
+const buildStartMs = Date.now();
 
 /**
  * Returns a source file's size, change time and hash, which bin/bundles.mjs uses to detect that the file has changed.
  */
-function describe(path: string): object {
+function fingerprintSourceFile(path: string): object {
   const file = join(root, path);
   const sha256 = hash("sha256", readFileSync(file));
   const { size, ctimeMs } = statSync(file);
   // If the file was saved during the build, the bundle may contain its old text. Recording the size -1 marks the bundle
   // as outdated.
-  return { path, size: ctimeMs > beganMs ? -1 : size, ctimeMs, sha256 };
+  return { path, size: ctimeMs > buildStartMs ? -1 : size, ctimeMs, sha256 };
 }
 
 const [directory = "dist/bundles/market"] = process.argv.slice(2);
-const modules = new Set(Object.entries(programs).flat(2));
-const sourcesOf = new Map(Array.from(modules, (each) => [each, bundle(each, directory)]));
+const entryModules = new Set(Object.entries(programs).flat(2));
+const sourcesByEntryModule = new Map(Array.from(entryModules, (each) => [each, bundle(each, directory)]));
 await Promise.all(
   Object.entries(programs).map(async ([program, threads]) => {
-    const sources = await Promise.all([program, ...threads].flatMap((each) => sourcesOf.get(each) ?? []));
-    const inputs = [...new Set([...sources.flat(), ...documents])].map(describe);
-    writeFileSync(join(directory, `${nameOf(program)}.inputs.json`), JSON.stringify(inputs));
+    const sources = await Promise.all(
+      [program, ...threads].flatMap((each) => sourcesByEntryModule.get(each) ?? []),
+    );
+    const inputs = [...new Set([...sources.flat(), ...runtimeAssets])].map(fingerprintSourceFile);
+    writeFileSync(join(directory, `${programName(program)}.inputs.json`), JSON.stringify(inputs));
   }),
 );
-for (const document of documents) copyFileSync(join(root, document), join(directory, basename(document)));
+for (const document of runtimeAssets) copyFileSync(join(root, document), join(directory, basename(document)));

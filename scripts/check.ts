@@ -19,7 +19,7 @@ interface Check {
  * Defines the type check of one project. It is incremental, so a later run checks only what has changed. It uses a
  * single checker thread, because several would each resolve the same types.
  */
-function typeCheck(name: string, project: string): Check {
+function defineTypeCheck(name: string, project: string): Check {
   const state = `node_modules/.cache/${name.replace(" ", "-")}.tsbuildinfo`;
   const flags = ["--noEmit", "--checkers", "1", "--incremental", "--tsBuildInfoFile", state];
   return { name, command: "tsc", arguments: ["-p", project, ...flags] };
@@ -27,16 +27,16 @@ function typeCheck(name: string, project: string): Check {
 
 /** All static checks. The slowest come first, so that they run in parallel with the others. */
 const checks: readonly Check[] = [
-  typeCheck("types", "."),
+  defineTypeCheck("types", "."),
   { name: "dead code", command: "knip", arguments: ["--no-progress", "--no-config-hints"], isLong: true },
   { name: "layers", command: "node", arguments: ["scripts/layers.ts"], isLong: true },
   { name: "promises", command: "oxlint", arguments: ["--deny-warnings"], isLong: true },
   { name: "format and lint", command: "biome", arguments: ["check", "--error-on-warnings", "."] },
   // Importing this module registers all features, which throws if two of them use the same code or flag.
   { name: "features", command: "node", arguments: ["src/protocol/reads/read-request.ts"] },
-  { ...typeCheck("page types", "src/ui/console"), isLong: true },
-  typeCheck("example types", "examples/drop/page"),
-  typeCheck("client types", "tsconfig.client.json"),
+  { ...defineTypeCheck("page types", "src/ui/console"), isLong: true },
+  defineTypeCheck("example types", "examples/drop/page"),
+  defineTypeCheck("client types", "tsconfig.client.json"),
 ];
 
 export interface CheckTally {
@@ -57,7 +57,7 @@ export const root = join(import.meta.dirname, "..");
  * The environment variables for tools and tests. They put the project's own Node and tools on the PATH, even without
  * npm, and enable a shared compile cache.
  */
-export const environment = {
+export const toolEnvironment = {
   ...process.env,
   PATH: [join(root, "node_modules", ".bin"), process.env.PATH].join(delimiter),
   NODE_COMPILE_CACHE: join(root, "node_modules", ".cache", "compiled"),
@@ -70,7 +70,7 @@ function runCheck(check: Check): Promise<CheckResult> {
       cwd: root,
       // Raise Go's GC threshold: the type checkers are Go programs, and would otherwise spend much of their time
       // collecting garbage.
-      env: { GOGC: "400", ...environment },
+      env: { GOGC: "400", ...toolEnvironment },
       stdio: ["ignore", "pipe", "pipe"],
     });
     let output = "";

@@ -10,14 +10,14 @@ import manifest from "../package.json" with { type: "json" };
 import { root } from "./check.ts";
 
 const [built = "dist"] = process.argv.slice(2);
-const commonjs = join(built, "commonjs");
-const folder = join(built, "client");
+const commonjsDirectory = join(built, "commonjs");
+const clientPackageDirectory = join(built, "client");
 
 async function bundleAsCommonjs(path: string, options: BuildOptions = {}): Promise<void> {
   await build({
     absWorkingDir: root,
     entryPoints: [`${path}.ts`],
-    outfile: join(commonjs, `${path}.js`),
+    outfile: join(commonjsDirectory, `${path}.js`),
     bundle: true,
     format: "cjs",
     platform: "node",
@@ -31,9 +31,9 @@ for (const path of globSync("src/**/*.d.ts", { cwd: built })) {
   // Remove `#private` from the type declarations. With it, TypeScript would treat the client classes of `bazaar` and
   // `bazaar-client` as incompatible.
   writeFileSync(file, readFileSync(file, "utf8").replace(/^ *#private;\r?\n/gm, ""));
-  cpSync(file, join(commonjs, path));
+  cpSync(file, join(commonjsDirectory, path));
 }
-writeFileSync(join(commonjs, "package.json"), '{ "type": "commonjs" }\n');
+writeFileSync(join(commonjsDirectory, "package.json"), '{ "type": "commonjs" }\n');
 await bundleAsCommonjs("src/client/index");
 // `bazaar/testing` locates the market's executable from `import.meta.url`, so set that to the ES module's URL.
 await bundleAsCommonjs("src/test-market/index", {
@@ -46,13 +46,16 @@ await bundleAsCommonjs("src/test-market/index", {
 for (const path of globSync(["{,commonjs/}src/{client,lib/random.d.ts}", "commonjs/package.json"], {
   cwd: built,
 }))
-  cpSync(join(built, path), join(folder, path), { recursive: true });
-for (const name of ["LICENSE", "NOTICE"]) cpSync(join(root, name), join(folder, name));
+  cpSync(join(built, path), join(clientPackageDirectory, path), { recursive: true });
+for (const name of ["LICENSE", "NOTICE"]) cpSync(join(root, name), join(clientPackageDirectory, name));
 // Use the client guide as the package's README, but strip its links to other pages, which the package does not contain.
-const guide = readFileSync(join(root, "docs/client.md"), "utf8");
-writeFileSync(join(folder, "README.md"), guide.replace(/\[([^[\]]+)\]\([\w./-]+\.md(#[\w-]+)?\)/g, "$1"));
+const clientGuide = readFileSync(join(root, "docs/client.md"), "utf8");
+writeFileSync(
+  join(clientPackageDirectory, "README.md"),
+  clientGuide.replace(/\[([^[\]]+)\]\([\w./-]+\.md(#[\w-]+)?\)/g, "$1"),
+);
 
-const conditions = Object.entries(manifest.exports["."]).map(([name, path]) => [
+const exportConditions = Object.entries(manifest.exports["."]).map(([name, path]) => [
   name,
   path.replace("/dist", ""),
 ]);
@@ -68,6 +71,9 @@ const clientManifest = {
   // `main` and `types` are for older tools that do not read `exports`.
   main: "./commonjs/src/client/index.js",
   types: "./src/client/index.d.ts",
-  exports: { ".": Object.fromEntries(conditions), "./package.json": "./package.json" },
+  exports: { ".": Object.fromEntries(exportConditions), "./package.json": "./package.json" },
 };
-writeFileSync(join(folder, "package.json"), `${JSON.stringify(clientManifest, undefined, 2)}\n`);
+writeFileSync(
+  join(clientPackageDirectory, "package.json"),
+  `${JSON.stringify(clientManifest, undefined, 2)}\n`,
+);

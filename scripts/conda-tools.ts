@@ -8,14 +8,14 @@ import { join } from "node:path";
 import { root } from "./check.ts";
 import { findProgram } from "./debian-tools.ts";
 
-const packages = {
+const condaPackageByProgram = {
   "docker-compose": "docker-compose=5.5.1",
   dotnet: "dotnet=10.0.100",
   helm: "kubernetes-helm=4.2.0",
   weed: "seaweedfs=4.18",
 } as const;
 
-export type CondaProgram = keyof typeof packages;
+export type CondaProgram = keyof typeof condaPackageByProgram;
 
 /**
  * Returns a program's path, or `undefined` if it is unavailable. If it is not on the PATH, and this process runs as
@@ -24,15 +24,27 @@ export type CondaProgram = keyof typeof packages;
 export function provideCondaProgram(command: CondaProgram): string | undefined {
   const found = findProgram(command);
   if (found !== undefined) return found;
-  const prefix = join(root, "node_modules/.cache/conda-forge", packages[command].replace("=", "-"));
+  const prefix = join(
+    root,
+    "node_modules/.cache/conda-forge",
+    condaPackageByProgram[command].replace("=", "-"),
+  );
   const path = join(prefix, command === "dotnet" ? "lib/dotnet" : "bin", command);
   if (!existsSync(path) && process.getuid?.() === 0) {
-    const words = ["create", "--yes", "--prefix", prefix, "--channel", "conda-forge", packages[command]];
+    const words = [
+      "create",
+      "--yes",
+      "--prefix",
+      prefix,
+      "--channel",
+      "conda-forge",
+      condaPackageByProgram[command],
+    ];
     spawnSync("micromamba", words, { stdio: "ignore" });
   }
   return existsSync(path) ? path : undefined;
 }
 
 /** Returns the skip reason for a test whose program is missing, including where to get the program. */
-export const missingCondaProgram = (command: CondaProgram): string =>
-  `${command} is not on the path; conda-forge has it as ${packages[command]}`;
+export const describeMissingProgram = (command: CondaProgram): string =>
+  `${command} is not on the path; conda-forge has it as ${condaPackageByProgram[command]}`;

@@ -8,7 +8,7 @@ import { accessSync, constants, globSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { findPostgresPrograms } from "../src/replication/external/postgres/postgres-programs.test-support.ts";
 
-export interface Tool {
+export interface DebianTool {
   readonly debianPackage: string;
   readonly isThere: () => boolean;
 }
@@ -30,7 +30,7 @@ export function findProgram(command: string): string | undefined {
 
 const isInstalled = (command: string): boolean => findProgram(command) !== undefined;
 
-const tools: readonly Tool[] = [
+const testTools: readonly DebianTool[] = [
   { debianPackage: "strace", isThere: () => isInstalled("strace") },
   {
     debianPackage: "chromium-headless-shell",
@@ -52,7 +52,7 @@ const tools: readonly Tool[] = [
   },
 ];
 
-function install(names: readonly string[]): boolean {
+function aptInstall(names: readonly string[]): boolean {
   const run = (...words: string[]): boolean => {
     const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
     return spawnSync("apt-get", words, { env, stdio: ["ignore", "ignore", "inherit"] }).status === 0;
@@ -62,21 +62,21 @@ function install(names: readonly string[]): boolean {
   return installed() || (run("update") && installed());
 }
 
-const isMissing = ({ isThere }: Tool): boolean => !isThere();
+const isMissing = ({ isThere }: DebianTool): boolean => !isThere();
 
 /**
  * Installs the missing ones of these tools, if this process runs as root on Debian. Returns the packages that were
  * installed.
  */
-export function installMissing(wanted: readonly Tool[]): readonly string[] {
+export function installMissingTools(wanted: readonly DebianTool[]): readonly string[] {
   const names = wanted.filter(isMissing).map(({ debianPackage }) => debianPackage);
   const mayInstall = names.length > 0 && process.getuid?.() === 0 && isInstalled("apt-get");
-  return mayInstall && install(names) ? names : [];
+  return mayInstall && aptInstall(names) ? names : [];
 }
 
 /** Installs the tools that tests need, if possible. Returns the packages that are still missing. */
-export function provideTools(): readonly string[] {
-  const installed = installMissing(tools);
+export function provideTestTools(): readonly string[] {
+  const installed = installMissingTools(testTools);
   if (installed.length > 0) console.log(`installed ${installed.join(", ")}, which some tests need`);
-  return tools.filter(isMissing).map(({ debianPackage }) => debianPackage);
+  return testTools.filter(isMissing).map(({ debianPackage }) => debianPackage);
 }

@@ -9,13 +9,13 @@ import { test } from "node:test";
 import { contentsPath, parseContents } from "../src/ui/manual/contents.ts";
 import { root } from "./check.ts";
 
-const paths = globSync(["*.md", "docs/**/*.md"], { cwd: root });
-const read = (path: string): string => readFileSync(join(root, path), "utf8");
-const withoutCode = (text: string): string => text.replace(/^```[\s\S]*?^```/gm, "");
+const markdownPaths = globSync(["*.md", "docs/**/*.md"], { cwd: root });
+const readRepositoryFile = (path: string): string => readFileSync(join(root, path), "utf8");
+const stripCodeBlocks = (text: string): string => text.replace(/^```[\s\S]*?^```/gm, "");
 
 /** The anchors that GitHub gives to a document's headings. */
-function anchorsOf(path: string): ReadonlySet<string> {
-  const headings = withoutCode(read(path)).matchAll(/^#+ (.+)$/gm);
+function headingAnchors(path: string): ReadonlySet<string> {
+  const headings = stripCodeBlocks(readRepositoryFile(path)).matchAll(/^#+ (.+)$/gm);
   return new Set(
     Array.from(headings, ([, text = ""]) =>
       text
@@ -28,29 +28,34 @@ function anchorsOf(path: string): ReadonlySet<string> {
 
 test("every link in the docs points to an existing file, and every anchor to an existing heading", () => {
   const broken: string[] = [];
-  for (const path of paths) {
-    for (const [, target = ""] of withoutCode(read(path)).matchAll(/\]\(([^()\s]+)\)/g)) {
+  for (const path of markdownPaths) {
+    for (const [, target = ""] of stripCodeBlocks(readRepositoryFile(path)).matchAll(/\]\(([^()\s]+)\)/g)) {
       if (/^https?:/.test(target)) continue;
       const [file = "", anchor] = target.split("#");
       const linked = file === "" ? path : normalize(join(dirname(path), file));
       const isFound =
-        existsSync(join(root, linked)) && (anchor === undefined || anchorsOf(linked).has(anchor));
+        existsSync(join(root, linked)) && (anchor === undefined || headingAnchors(linked).has(anchor));
       if (!isFound) broken.push(`${path}: ${target}`);
     }
   }
-  assert(paths.length > 20);
+  assert(markdownPaths.length > 20);
   assert.deepEqual(broken, []);
 });
 
 test("the manual's table of contents lists every Markdown page exactly once", () => {
-  const listed = parseContents(read(contentsPath)).flatMap(({ entries }) => entries.map(({ path }) => path));
-  assert.deepEqual([contentsPath, ...listed.filter((path) => path.endsWith(".md"))].sort(), paths.toSorted());
+  const listed = parseContents(readRepositoryFile(contentsPath)).flatMap(({ entries }) =>
+    entries.map(({ path }) => path),
+  );
+  assert.deepEqual(
+    [contentsPath, ...listed.filter((path) => path.endsWith(".md"))].sort(),
+    markdownPaths.toSorted(),
+  );
 });
 
 test("every repository path that the docs mention exists", () => {
   const missing: string[] = [];
-  for (const path of paths) {
-    for (const [named] of read(path).matchAll(
+  for (const path of markdownPaths) {
+    for (const [named] of readRepositoryFile(path).matchAll(
       /(?<![\w./-])(?:src|lab|test|scripts|bench|bin|docs|examples)\/[\w./-]*\w/g,
     )) {
       if (!existsSync(join(root, named))) missing.push(`${path}: ${named}`);
@@ -64,13 +69,14 @@ test("no command in the docs installs `bazaar` or `bazaar-client` from npm, wher
     /\b(?:npx|npm (?:exec|x|install|i|add))(?: (?!--no-install)[\w@=-]+)* bazaar(?:-client)?(?![\w/-])/;
   const examples = globSync("{examples,deploy}/**/*.{md,ts,mjs,service,yaml}", { cwd: root });
   assert.deepEqual(
-    [...paths, ...examples].filter((path) => fetching.test(read(path))),
+    [...markdownPaths, ...examples].filter((path) => fetching.test(readRepositoryFile(path))),
     [],
   );
 });
 
 test("each step of the order walkthrough in ARCHITECTURE.md links to functions that the linked files really declare", () => {
-  const [, section = ""] = /^## An order in .*\n([\s\S]*?)^## /m.exec(read("ARCHITECTURE.md")) ?? [];
+  const [, section = ""] =
+    /^## An order in .*\n([\s\S]*?)^## /m.exec(readRepositoryFile("ARCHITECTURE.md")) ?? [];
   const steps = section.split(/^\d+\. /m).slice(1);
   assert.equal(steps.length, 7);
   for (const step of steps) {
@@ -81,13 +87,13 @@ test("each step of the order walkthrough in ARCHITECTURE.md links to functions t
         owner === undefined
           ? `^export (async )?(function|const) ${name}\\b`
           : `^export class ${owner}\\b.*^  (async )?${name}\\(`;
-      assert(new RegExp(declaration, "ms").test(read(file)), `${link} is not declared there`);
+      assert(new RegExp(declaration, "ms").test(readRepositoryFile(file)), `${link} is not declared there`);
     }
   }
 });
 
 test("the folder tree in ARCHITECTURE.md shows only existing folders, and either all or none of each folder's subfolders", () => {
-  const [, tree = ""] = /^```text\n(src\/.*?)^```/ms.exec(read("ARCHITECTURE.md")) ?? [];
+  const [, tree = ""] = /^```text\n(src\/.*?)^```/ms.exec(readRepositoryFile("ARCHITECTURE.md")) ?? [];
   let ancestors: readonly string[] = [];
   const shown = Array.from(tree.matchAll(/^( *)([\w-]+)\//gm), ([, indent = "", name = ""]) => {
     ancestors = [...ancestors.slice(0, indent.length / 2), name];

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { checkLayers } from "./layers.ts";
 
 /** Writes the given files into a temporary project, runs the layer check on it, and returns the violations. */
-async function violationsOf(tree: Readonly<Record<string, string>>): Promise<readonly string[]> {
+async function findLayerViolations(tree: Readonly<Record<string, string>>): Promise<readonly string[]> {
   const root = mkdtempSync(join(tmpdir(), "bazaar-layers-"));
   try {
     const packages = {
@@ -35,10 +35,10 @@ async function rulesBrokenBy(chain: string): Promise<readonly string[]> {
     const specifier = next?.includes("/") ? `./${relative(dirname(name), next)}` : next;
     if (name.includes("/")) tree[name] ??= specifier === undefined ? "" : `import "${specifier}";`;
   }
-  return [...new Set((await violationsOf(tree)).map((line) => line.slice(0, line.indexOf(":"))))];
+  return [...new Set((await findLayerViolations(tree)).map((line) => line.slice(0, line.indexOf(":"))))];
 }
 
-const planted: Readonly<Record<string, readonly string[]>> = {
+const violatingImportsByRule: Readonly<Record<string, readonly string[]>> = {
   "a folder of src/features imports only lower ranks": ["src/features/orders/a.ts → src/features/holds/a.ts"],
   "every folder needs a rank in scripts/layers.ts": ["src/misc/a.ts", "src/features/misc/a.ts"],
   "no cycles between files": ["src/lib/a.ts → src/lib/b.ts → src/lib/a.ts"],
@@ -87,7 +87,7 @@ const planted: Readonly<Record<string, readonly string[]>> = {
   "every import is found": ["src/cli/a.test.ts → absent"],
 };
 
-for (const [rule, chains] of Object.entries(planted))
+for (const [rule, chains] of Object.entries(violatingImportsByRule))
   test(`the layer check reports an import that breaks the rule: ${rule}`, async () => {
     for (const chain of chains) assert.deepEqual(await rulesBrokenBy(chain), [rule], chain);
   });
@@ -118,7 +118,7 @@ test("the layer check reports an import from a higher layer in any syntax: type 
     "src/ui/view.tsx": 'import type { T } from "../cli/a.ts";\nexport const view = (t: T) => <p>{t}</p>;',
   };
   assert.deepEqual(
-    new Set(await violationsOf({ ...tree, "src/cli/a.ts": "" })),
+    new Set(await findLayerViolations({ ...tree, "src/cli/a.ts": "" })),
     new Set(
       Object.keys(tree).map((file) => `a folder of src imports only lower ranks: ${file} → src/cli/a.ts`),
     ),

@@ -13,7 +13,7 @@ import { cruise, type IModule } from "dependency-cruiser";
  * For each of these folders, its subfolders from the lowest layer to the highest. A subfolder may import only those
  * listed before it.
  */
-const ranks: Readonly<Record<string, readonly string[]>> = {
+const layerOrderByFolder: Readonly<Record<string, readonly string[]>> = {
   src: [
     "lib",
     "client",
@@ -48,18 +48,18 @@ interface Import {
   readonly to: string;
 }
 
-const sources = /^(src|lab)\//;
-const tests = /\.test(-support)?\.tsx?$/;
-const checkers = /^lab\/(check\/|feature-parts\.ts$|features\/.*\/model[^/]*$)/;
+const sourceFilePattern = /^(src|lab)\//;
+const testFilePattern = /\.test(-support)?\.tsx?$/;
+const checkerFilePattern = /^lab\/(check\/|feature-parts\.ts$|features\/.*\/model[^/]*$)/;
 /** Code for browsers. The build bundles it with Preact, which is therefore a development dependency. */
-const pages = /^(src\/ui\/(shared|console|office)|lab\/playground\/page)\//;
+const browserCodePattern = /^(src\/ui\/(shared|console|office)|lab\/playground\/page)\//;
 /** Folders of pure decision logic, which must not use a clock, a disk or a socket, even through an indirect import. */
-const pure = /^src\/(market|features|app|replication\/raft)\//;
+const pureCodePattern = /^src\/(market|features|app|replication\/raft)\//;
 /**
  * Matches the source folder of each kind of market process. console/ and inspection/ are left out: they are tools that
  * may import the supervisor.
  */
-const processFolder = /^src\/processes\/(catalog|frontend|replica|supervisor)\//;
+const processFolderPattern = /^src\/processes\/(catalog|frontend|replica|supervisor)\//;
 /**
  * The only file in src/ that may refer to lab/. It loads the lab on demand, and statically imports only types from it.
  */
@@ -70,7 +70,12 @@ const labLoader = "src/cli/programs/load-lab.ts";
  * patterns. Tests are exempt.
  */
 const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed: RegExp[]]>> = {
-  "checkers share no code with the product": [checkers, checkers, /^src\/lib\//, /^(?!src\/|lab\/)/],
+  "checkers share no code with the product": [
+    checkerFilePattern,
+    checkerFilePattern,
+    /^src\/lib\//,
+    /^(?!src\/|lab\/)/,
+  ],
   "the published protocol shares no logic with the product": [
     /^lab\/course\//,
     /^(?!src\/)/,
@@ -81,8 +86,8 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^(?!src\/)/,
     /^src\/(lib|client|market\/values)\//,
   ],
-  "pages need only Preact": [pages, sources, /^node_modules\/preact\//],
-  "the model of the pages needs neither Node nor a package": [/^src\/ui\/model\//, sources],
+  "pages need only Preact": [browserCodePattern, sourceFilePattern, /^node_modules\/preact\//],
+  "the model of the pages needs neither Node nor a package": [/^src\/ui\/model\//, sourceFilePattern],
   "replication does not know the market": [/^src\/replication\//, /^(?!src\/(market|features|app)\/)/],
   "Raft needs only lib": [/^src\/replication\/raft\//, /^(?!src\/)/, /^src\/(lib|replication\/raft)\//],
   "stores do not know the log or the network": [
@@ -101,7 +106,7 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
   "servers do not use the client": [/^src\/(?!(client|test-market|ui|cli)\/)/, /^(?!src\/client\/)/],
   "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],
   "production code reaches the lab only through load-lab.ts": [/^src\//, /^(?!lab\/)/],
-  "src and lab import nothing beside them": [sources, /^(?!(bench|bin|examples|scripts|test)\/)/],
+  "src and lab import nothing beside them": [sourceFilePattern, /^(?!(bench|bin|examples|scripts|test)\/)/],
 };
 
 /** Like `restrictions`, but types may be imported from anywhere. */
@@ -112,13 +117,13 @@ const valueRestrictions: typeof restrictions = {
   ],
 };
 
-const violation = (rule: string, { from, to }: Import): string => `${rule}: ${from} → ${to}`;
+const formatViolation = (rule: string, { from, to }: Import): string => `${rule}: ${from} → ${to}`;
 
 /**
  * Returns a function that computes the transitive closure of imports: the given files or folders, and everything that
  * they import directly or indirectly.
  */
-function reachability(imports: readonly Import[]): (starts: readonly string[]) => ReadonlySet<string> {
+function createImportClosure(imports: readonly Import[]): (starts: readonly string[]) => ReadonlySet<string> {
   const byImporter = Map.groupBy(imports, ({ from }) => from);
   return (starts) => {
     const reached = new Set(starts);
@@ -145,39 +150,39 @@ function* folderCycles(imports: readonly Import[]): Generator<string> {
     const folders = crossedFolders(example);
     if (folders !== undefined) steps.set(`${folders.from} ${folders.to}`, { ...folders, example });
   }
-  const reachedFrom = reachability([...steps.values()]);
+  const reachedFrom = createImportClosure([...steps.values()]);
   for (const { from, to, example } of steps.values())
-    if (reachedFrom([to]).has(from)) yield violation("no cycles between folders", example);
+    if (reachedFrom([to]).has(from)) yield formatViolation("no cycles between folders", example);
 }
 
 function* rankViolations(files: readonly string[], imports: readonly Import[]): Generator<string> {
-  for (const [folder, names] of Object.entries(ranks)) {
+  for (const [folder, names] of Object.entries(layerOrderByFolder)) {
     const rankOf = (file: string): number => names.findIndex((name) => file.startsWith(`${folder}/${name}/`));
     for (const file of files)
       if (file.startsWith(`${folder}/`) && rankOf(file) < 0)
         yield `every folder needs a rank in scripts/layers.ts: ${file}`;
     for (const each of imports)
       if (rankOf(each.from) >= 0 && rankOf(each.to) > rankOf(each.from))
-        yield violation(`a folder of ${folder} imports only lower ranks`, each);
+        yield formatViolation(`a folder of ${folder} imports only lower ranks`, each);
   }
 }
 
 function* importViolations({ source: from, dependencies }: IModule): Generator<string> {
-  const ownProcess = processFolder.exec(from)?.[0];
+  const ownProcess = processFolderPattern.exec(from)?.[0];
   for (const { resolved: to, dependencyTypes, couldNotResolve, circular } of dependencies) {
     const isType = dependencyTypes.includes("type-only");
-    if (couldNotResolve) yield violation("every import is found", { from, to });
-    if (circular) yield violation("no cycles between files", { from, to });
-    if (tests.test(from) || (from === labLoader && isType)) continue;
-    if (tests.test(to)) yield violation("only tests import tests", { from, to });
-    if (dependencyTypes.includes("npm-dev") && !isType && !pages.test(from))
-      yield violation("only tests need development dependencies", { from, to });
+    if (couldNotResolve) yield formatViolation("every import is found", { from, to });
+    if (circular) yield formatViolation("no cycles between files", { from, to });
+    if (testFilePattern.test(from) || (from === labLoader && isType)) continue;
+    if (testFilePattern.test(to)) yield formatViolation("only tests import tests", { from, to });
+    if (dependencyTypes.includes("npm-dev") && !isType && !browserCodePattern.test(from))
+      yield formatViolation("only tests need development dependencies", { from, to });
     if (ownProcess !== undefined && to.startsWith("src/processes/") && !to.startsWith(ownProcess))
-      yield violation("processes do not import each other", { from, to });
+      yield formatViolation("processes do not import each other", { from, to });
     const rules = isType ? restrictions : { ...restrictions, ...valueRestrictions };
     for (const [rule, [files, ...allowed]] of Object.entries(rules))
       if (files.test(from) && !allowed.some((pattern) => pattern.test(to)))
-        yield violation(rule, { from, to });
+        yield formatViolation(rule, { from, to });
   }
 }
 
@@ -196,21 +201,21 @@ export async function checkLayers(root: string): Promise<readonly string[]> {
     ruleSet: { forbidden: [{ from: {}, to: { circular: true } }] },
   });
   if (typeof output === "string") throw new Error("dependency-cruiser answered with text");
-  const modules = output.modules.filter(({ source }) => sources.test(source));
+  const modules = output.modules.filter(({ source }) => sourceFilePattern.test(source));
   const read = new Set(modules.map(({ source }) => source));
   const imports = modules
-    .filter(({ source }) => !tests.test(source))
+    .filter(({ source }) => !testFilePattern.test(source))
     .flatMap(({ source, dependencies }) =>
       dependencies.map(({ resolved }) => ({ from: source, to: resolved })),
     );
-  const pureFiles = reachability(imports)(files.filter((file) => pure.test(file)));
-  const impure = imports.filter(({ from, to }) => pureFiles.has(from) && !sources.test(to));
+  const pureFiles = createImportClosure(imports)(files.filter((file) => pureCodePattern.test(file)));
+  const impure = imports.filter(({ from, to }) => pureFiles.has(from) && !sourceFilePattern.test(to));
   return [
     ...files.filter((file) => !read.has(file)).map((file) => `every file is read: ${file}`),
     ...modules.flatMap((module) => [...importViolations(module)]),
-    ...impure.map((each) => violation("pure code needs neither Node nor a package", each)),
+    ...impure.map((each) => formatViolation("pure code needs neither Node nor a package", each)),
     ...rankViolations(
-      files.filter((file) => !tests.test(file)),
+      files.filter((file) => !testFilePattern.test(file)),
       imports,
     ),
     ...folderCycles(imports),

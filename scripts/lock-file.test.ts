@@ -4,21 +4,23 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { root } from "./check.ts";
 
-interface Entry {
+interface PackageEntry {
   readonly gypfile?: boolean;
 }
 
-const read = (path: string): unknown => JSON.parse(readFileSync(join(root, path), "utf8"));
+const readJson = (path: string): unknown => JSON.parse(readFileSync(join(root, path), "utf8"));
 
 /**
  * npm compiles every package with a `binding.gyp`, unless its package.json has `"gypfile": false`. But `npm ci` reads
  * that field from the lock file, where npm itself does not write it (npm issue 9837).
  */
 test("the lock file marks every package with prebuilt binaries, so that `npm ci` needs no compiler", () => {
-  const { packages } = read("package-lock.json") as { readonly packages: Readonly<Record<string, Entry>> };
+  const { packages } = readJson("package-lock.json") as {
+    readonly packages: Readonly<Record<string, PackageEntry>>;
+  };
   const ready = Object.keys(packages).filter((path) => {
     const isNative = path !== "" && existsSync(join(root, path, "binding.gyp"));
-    return isNative && (read(`${path}/package.json`) as Entry).gypfile === false;
+    return isNative && (readJson(`${path}/package.json`) as PackageEntry).gypfile === false;
   });
   assert.ok(ready.includes("node_modules/better-sqlite3"));
   for (const path of ready) {

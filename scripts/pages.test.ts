@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { recordingPage } from "../src/processes/console/pages.ts";
+import { buildRecordingPage } from "../src/processes/console/pages.ts";
 import type { Recording } from "../src/ui/model/recording.ts";
 import { root } from "./check.ts";
 import { buildPages } from "./pages.ts";
@@ -22,6 +22,6 @@ test("each built page's Content Security Policy allows only its own script and s
 
 test("text such as </script> in a recorded run is escaped when the recording is embedded in an HTML page", async () => {
   const recording = { market: "</script></head><!-- $& $'" } as Recording;
-  const [, json = ""] = /id="recording">([^<]*)<\/script>/.exec(await recordingPage(recording)) ?? [];
+  const [, json = ""] = /id="recording">([^<]*)<\/script>/.exec(await buildRecordingPage(recording)) ?? [];
   assert.deepEqual(JSON.parse(json), recording);
 });

@@ -10,7 +10,7 @@ import { build } from "esbuild";
 import { present } from "../src/lib/assert.ts";
 import { root } from "./check.ts";
 
-interface Page {
+interface PageDefinition {
   readonly title: string;
   readonly script: string;
   readonly styles: readonly string[];
@@ -31,7 +31,7 @@ export const sharedStyle = "src/ui/shared/page.css";
 export const consoleStyle = "src/ui/console/console.css";
 const officeStyle = "src/ui/office/office.css";
 
-const pages: Readonly<Record<string, Page>> = {
+const pagesByFileName: Readonly<Record<string, PageDefinition>> = {
   "console.html": {
     title: "Bazaar console",
     script: "src/ui/console/main.tsx",
@@ -56,7 +56,7 @@ const pages: Readonly<Record<string, Page>> = {
  * Bundles and minifies a script or stylesheet. esbuild escapes `</script` and `</style`, so the result is safe to
  * inline in HTML.
  */
-async function bundle(source: string): Promise<string> {
+async function bundleForInlining(source: string): Promise<string> {
   const { outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: [source],
@@ -69,7 +69,7 @@ async function bundle(source: string): Promise<string> {
   return present(outputFiles[0], source).text;
 }
 
-const hashSource = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
+const cspHashSource = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
 
 function licenseComment(name: string): string {
   const folder = join(root, "node_modules", name);
@@ -78,16 +78,16 @@ function licenseComment(name: string): string {
   return `<!-- This page includes ${name}. ${license}-->`;
 }
 
-export async function htmlOf(page: Page): Promise<string> {
+export async function buildPageHtml(page: PageDefinition): Promise<string> {
   const { worker } = page;
-  const script = await bundle(page.script);
-  const style = (await Promise.all(page.styles.map(bundle))).join("");
+  const script = await bundleForInlining(page.script);
+  const style = (await Promise.all(page.styles.map(bundleForInlining))).join("");
   // The policy blocks all external resources, and keeps text from the market's data from running as a script.
   const policy = [
     "default-src 'none'",
     // A worker inherits this policy, and needs 'unsafe-eval' because src/lib/codec.ts generates code at run time.
-    `script-src ${hashSource(script)}${worker ? " 'unsafe-eval'; worker-src blob:" : ""}`,
-    `style-src ${hashSource(style)}`,
+    `script-src ${cspHashSource(script)}${worker ? " 'unsafe-eval'; worker-src blob:" : ""}`,
+    `style-src ${cspHashSource(style)}`,
     "img-src data:",
     `connect-src ${page.connectSource}`,
     "base-uri 'none'",
@@ -123,9 +123,9 @@ ${included.join("\n")}
  */
 export async function buildPages(directory: string = join(root, "dist")): Promise<void> {
   mkdirSync(directory, { recursive: true });
-  for (const [name, page] of Object.entries(pages)) {
+  for (const [name, page] of Object.entries(pagesByFileName)) {
     const file = join(directory, name);
-    const html = await htmlOf(page);
+    const html = await buildPageHtml(page);
     if (existsSync(file) && readFileSync(file, "utf8") === html) continue;
     const temporary = `${file}.${process.pid}.tmp`;
     writeFileSync(temporary, html);

@@ -12,7 +12,7 @@ import { root } from "./check.ts";
 import { findProgram } from "./debian-tools.ts";
 
 const manualPage = join(root, "docs/published-systems.md");
-const generatedSection = /(?<=<!-- plots -->\n).*(?=<!-- \/plots -->)/s;
+const generatedSectionPattern = /(?<=<!-- plots -->\n).*(?=<!-- \/plots -->)/s;
 const plotsOnlyStyle =
   "section { border: 0; padding: 1px 1rem 1rem; } section > :not(figure), .scroll { display: none; }";
 
@@ -40,22 +40,28 @@ async function savePlots(page: Page): Promise<string> {
 
 const executablePath = present(findProgram("chromium"), "chromium (apt-get install chromium)");
 assert(
-  generatedSection.test(readFileSync(manualPage, "utf8")),
+  generatedSectionPattern.test(readFileSync(manualPage, "utf8")),
   `${manualPage} must mark the place of the plots`,
 );
-const out = mkdtempSync(join(tmpdir(), "bazaar-plots-"));
+const outputDirectory = mkdtempSync(join(tmpdir(), "bazaar-plots-"));
 try {
-  const words = [join(root, "bin/bazaar.mjs"), "evaluate", "--out", out, ...process.argv.slice(2)];
+  const words = [
+    join(root, "bin/bazaar.mjs"),
+    "evaluate",
+    "--out",
+    outputDirectory,
+    ...process.argv.slice(2),
+  ];
   execFileSync(process.execPath, words, { stdio: "inherit" });
   await using browser = await chromium.launch({ executablePath });
   const page = await browser.newPage({ viewport: { width: 1_100, height: 800 } });
-  await page.setContent(readFileSync(join(out, "index.html"), "utf8"));
+  await page.setContent(readFileSync(join(outputDirectory, "index.html"), "utf8"));
   await page.addStyleTag({ content: plotsOnlyStyle });
   const markdown = await savePlots(page);
   writeFileSync(
     manualPage,
-    readFileSync(manualPage, "utf8").replace(generatedSection, () => markdown),
+    readFileSync(manualPage, "utf8").replace(generatedSectionPattern, () => markdown),
   );
 } finally {
-  rmSync(out, { recursive: true });
+  rmSync(outputDirectory, { recursive: true });
 }

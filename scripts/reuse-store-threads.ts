@@ -16,8 +16,8 @@ import type { ThreadReport } from "../src/storage/sqlite/file/thread-messages.ts
  * The maximum number of stores that one thread serves. Each evaluation of the entry module stays in memory, and a few
  * hundred would exceed the heap limit.
  */
-const usesMax = 100;
-const uses = new WeakMap<object, number>();
+const storesPerThreadMax = 100;
+const useCountByThread = new WeakMap<object, number>();
 
 const RealWorker = threads.Worker;
 
@@ -25,7 +25,7 @@ const RealWorker = threads.Worker;
  * Code that makes a thread import its entry module anew for each store. It replaces the last statement of the bootstrap
  * code in src/lib/threads/start-thread.ts.
  */
-const importOnRequest = `
+const importOnRequestCode = `
   const threads = require("node:worker_threads");
   // A thread could not raise its priority again for the next store.
   require("node:os").setPriority = () => {};
@@ -46,7 +46,7 @@ function borrowThread(bootstrap: string, options: WorkerOptions): EventEmitter {
   const key = JSON.stringify([entry, options.resourceLimits]);
   const worker =
     idleThreads.get(key)?.pop() ??
-    new RealWorker(bootstrap.replace("import(entry);", importOnRequest), options);
+    new RealWorker(bootstrap.replace("import(entry);", importOnRequestCode), options);
   const { port1: port, port2: parentPort } = new threads.MessageChannel();
   const thread = new EventEmitter();
   let isClosing = false;
@@ -59,9 +59,9 @@ function borrowThread(bootstrap: string, options: WorkerOptions): EventEmitter {
     thread.emit("message", report);
   });
   port.on("close", () => {
-    const used = (uses.get(worker) ?? 0) + 1;
-    uses.set(worker, used);
-    if (hasFailed || !isClosing || used === usesMax)
+    const used = (useCountByThread.get(worker) ?? 0) + 1;
+    useCountByThread.set(worker, used);
+    if (hasFailed || !isClosing || used === storesPerThreadMax)
       return void worker.terminate().then(() => thread.emit("exit"));
     idleThreads.set(key, [...(idleThreads.get(key) ?? []), worker.off("error", onError)]);
     thread.emit("exit");

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { affectedByChanges } from "./test-changes.ts";
 
-const sources = {
+const sampleSources = {
   "a/deep.ts": "",
   "a/middle.ts": 'import "./deep.ts";',
   "a/imports.test.ts": 'import "./middle.ts";',
@@ -28,10 +28,10 @@ test("`--changed` selects exactly the tests that import or mention a changed fil
     appendFileSync(join(root, file), text);
   };
   const commit = (): unknown => ["add .", "commit -m change"].map(git);
-  const tests = Object.keys(sources).filter((file) => file.endsWith(".test.ts"));
+  const tests = Object.keys(sampleSources).filter((file) => file.endsWith(".test.ts"));
   const selected = (): readonly string[] => tests.filter(affectedByChanges(root));
   git("init -b main");
-  for (const [file, text] of Object.entries(sources)) write(file, text);
+  for (const [file, text] of Object.entries(sampleSources)) write(file, text);
   commit();
   assert.deepEqual(selected(), []);
   for (const [file, expected] of Object.entries({

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { longTest } from "../src/lib/depth.test-support.ts";
 import { type FileTally, runProgram } from "./test-file.ts";
 
-const program = `
+const runnerSource = `
   import { runTestFiles } from ${JSON.stringify(new URL("./test-file.ts", import.meta.url).href)};
   console.log(JSON.stringify(await runTestFiles(JSON.parse(process.env.PLANTED_FILES), Number(process.env.PLANTED_LIMIT_MS))));
 `;
@@ -17,7 +17,7 @@ const program = `
  * Writes test files with these sources, runs them, and returns the tally. It uses a child process, because a test
  * cannot run other tests.
  */
-async function tallyOf(
+async function runTestSources(
   sources: string | readonly string[],
   limitMs = 20_000,
   isCi = false,
@@ -34,7 +34,7 @@ async function tallyOf(
     });
     const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
     const runner = join(folder, "runner.mjs");
-    writeFileSync(runner, program);
+    writeFileSync(runner, runnerSource);
     const child = spawn(process.execPath, [runner], {
       env: {
         ...inherited,
@@ -51,7 +51,7 @@ async function tallyOf(
 }
 
 test("the test runner counts each test once, and does not count suites as tests", async () => {
-  const { passed, failed, skipped } = await tallyOf(`
+  const { passed, failed, skipped } = await runTestSources(`
     test("one", () => {});
     suite("of two", () => { test("two", () => {}); test("three", () => {}); });
   `);
@@ -59,7 +59,7 @@ test("the test runner counts each test once, and does not count suites as tests"
 });
 
 test("the test runner reports a failed test once, with the names of its enclosing suites and the file's output", async () => {
-  const { passed, failed, report } = await tallyOf(`
+  const { passed, failed, report } = await runTestSources(`
     suite("outer", () => { test("inner", () => { console.log("a clue"); assert.equal(1, 2); }); });
   `);
   assert.deepEqual({ passed, failed, reports: report.length }, { passed: 0, failed: 1, reports: 2 });
@@ -68,7 +68,7 @@ test("the test runner reports a failed test once, with the names of its enclosin
 });
 
 longTest("the test runner lists skipped tests and suites by name, with the reason for skipping", async () => {
-  const { passed, skipped } = await tallyOf(`
+  const { passed, skipped } = await runTestSources(`
     test("runs", () => {});
     test("needs strace", { skip: "no strace here" }, () => {});
     suite("all of it", { skip: true }, () => { test("inside", () => {}); });
@@ -88,7 +88,7 @@ longTest(
     test("mounts", { skip: "needs Linux and root" }, () => {});
     suite("on etcd", { skip: "etcd is not installed" }, () => { test("inside", () => {}); });
     test("without a reason", (t) => t.skip());`;
-    const { failed, skipped, report } = await tallyOf(source, undefined, true);
+    const { failed, skipped, report } = await runTestSources(source, undefined, true);
     assert.deepEqual([failed, skipped.length], [2, 1]);
     assert.match(report[0] ?? "", /on etcd\n.*skipped \(etcd is not installed\)/);
   },
@@ -97,7 +97,7 @@ longTest(
 longTest("the test runner fails a file that has no tests, throws while loading, or exits early", async () => {
   const sources = ["", "throw new Error('at once');", "test('cut short', async () => process.exit(0));"];
   for (const source of sources) {
-    const { passed, failed } = await tallyOf(source);
+    const { passed, failed } = await runTestSources(source);
     assert.deepEqual({ passed, failed }, { passed: 0, failed: 1 }, source);
   }
 });
@@ -105,7 +105,7 @@ longTest("the test runner fails a file that has no tests, throws while loading, 
 longTest(
   "the test runner counts a failing `after` hook as a failure, even if every test passed",
   async () => {
-    const { failed } = await tallyOf(`
+    const { failed } = await runTestSources(`
     import { after } from "node:test";
     suite("hooked", () => { after(() => assert.fail("after")); test("fine", () => {}); });
   `);
@@ -114,13 +114,16 @@ longTest(
 );
 
 longTest("the test runner kills a hanging test file at its time limit, and counts it as failed", async () => {
-  const { failed, report } = await tallyOf(`setInterval(() => {}, 1_000); test("fine", () => {});`, 1_000);
+  const { failed, report } = await runTestSources(
+    `setInterval(() => {}, 1_000); test("fine", () => {});`,
+    1_000,
+  );
   assert.ok(failed > 0);
   assert.match(report.join("\n"), /killed after 1 s/);
 });
 
 test("test files that share a process run one after another, and one file's hooks and failures do not affect the others", async () => {
-  const { passed, failed, report } = await tallyOf([
+  const { passed, failed, report } = await runTestSources([
     `test.beforeEach(() => { globalThis.hooks = 1; }); test.after(() => { globalThis.hooks++; }); test("one", () => {});`,
     `assert.equal(globalThis.hooks, 2); await 0; test("two", () => assert.equal(globalThis.hooks, 2));`,
     "",
@@ -139,9 +142,9 @@ longTest(
   "the test runner reports a failure if a process with several test files exits early, or throws after a test has finished",
   async () => {
     const fine = `test("fine", () => {});`;
-    const early = await tallyOf([fine, `${fine} test("cut short", () => process.exit(0));`, fine]);
+    const early = await runTestSources([fine, `${fine} test("cut short", () => process.exit(0));`, fine]);
     assert.match(early.report.join(), /Unfinished: .*planted-1.*planted-2/);
-    const late = await tallyOf([`test("leaks", () => void setTimeout(assert.fail, 20));`, fine]);
+    const late = await runTestSources([`test("leaks", () => void setTimeout(assert.fail, 20));`, fine]);
     assert.ok(early.failed > 0 && late.failed > 0);
     assert.match(late.report.join(), /leaks/);
   },

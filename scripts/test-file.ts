@@ -28,12 +28,12 @@ export const isCi = process.env.CI === "true";
  * The skip reasons that are acceptable with CI=true, because installing packages cannot fix them. Any other skip counts
  * as a failure.
  */
-const excusedSkip = /\b(root|Linux|git does not have)\b/;
+const acceptableSkipPattern = /\b(root|Linux|git does not have)\b/;
 
 /** The report of a failed test file shows at most this many of the last lines of its output. */
 const outputLinesMax = 200;
 
-function describe(error: unknown): string {
+function formatTestError(error: unknown): string {
   const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
   if (typeof cause === "string") return cause;
   const text = inspect(cause, { colors: process.stdout.isTTY, depth: 8 });
@@ -42,14 +42,14 @@ function describe(error: unknown): string {
 
 const indent = (text: string): string => text.replace(/^/gm, "    ");
 
-const seedProperties = new URL("seed-properties.ts", import.meta.url).href;
+const seedPropertiesUrl = new URL("seed-properties.ts", import.meta.url).href;
 
 /** Returns the extra Node flags for a test file: one that uses fast-check preloads seed-properties.ts. */
-function argumentsFor(file: string): string[] {
-  return readFileSync(file, "utf8").includes('"fast-check"') ? ["--import", seedProperties] : [];
+function nodeFlagsForTestFile(file: string): string[] {
+  return readFileSync(file, "utf8").includes('"fast-check"') ? ["--import", seedPropertiesUrl] : [];
 }
 
-const host = fileURLToPath(new URL("test-host.ts", import.meta.url));
+const testHostPath = fileURLToPath(new URL("test-host.ts", import.meta.url));
 
 /**
  * Runs test files in one child process. If a file takes longer than `limitMs`, the process is killed, and that file
@@ -59,7 +59,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
   const tally: FileTally = { passed: 0, failed: 0, skipped: [], report: [], seconds: {} };
   const isShared = files.length > 1;
   const [first = "", ...waiting] = files;
-  const program = isShared ? host : first;
+  const program = isShared ? testHostPath : first;
   const limit = new AbortController();
   const timer = setTimeout(() => limit.abort(), limitMs);
   const results = (): number => tally.passed + tally.failed + tally.skipped.length;
@@ -75,7 +75,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
   };
   const skip = (title: string, given: string | boolean | undefined): void => {
     const reason = typeof given === "string" && given !== "" ? ` (${given})` : "";
-    if (isCi && !excusedSkip.test(reason))
+    if (isCi && !acceptableSkipPattern.test(reason))
       fail(title, `It was skipped${reason}, which CI=true does not allow.`);
     else tally.skipped.push(`${current.file}: ${title}${reason}`);
   };
@@ -88,7 +88,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
     files: [program],
     concurrency: 1,
     signal: limit.signal,
-    ...(isShared ? { argv: files } : { execArgv: argumentsFor(first) }),
+    ...(isShared ? { argv: files } : { execArgv: nodeFlagsForTestFile(first) }),
   })) {
     if (type === "test:start") {
       path.length = data.nesting;
@@ -105,10 +105,10 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
         if (type === "test:pass") continue;
         fail(
           "its process failed",
-          limit.signal.aborted ? `killed after ${limitMs / 1_000} s` : describe(data.details.error),
+          limit.signal.aborted ? `killed after ${limitMs / 1_000} s` : formatTestError(data.details.error),
           unfinished > 0 ? current.file : files.join(" "),
         );
-      } else if (data.nesting === 0 && data.file === host && !isSuite) {
+      } else if (data.nesting === 0 && data.file === testHostPath && !isSuite) {
         if (type === "test:fail" || --unfinished === 0) continue;
         end();
         current = begin(waiting.shift() ?? "");
@@ -118,7 +118,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
       } else if (type === "test:pass") {
         if (!isSuite) tally.passed++;
       } else if (failedByItself(data.details.error)) {
-        fail(title || "outside its tests", describe(data.details.error));
+        fail(title || "outside its tests", formatTestError(data.details.error));
       } else if (!isSuite) {
         tally.failed++;
       }

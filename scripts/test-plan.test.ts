@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { root } from "./check.ts";
-import { groups, quickStages } from "./test-plan.ts";
+import { quickStages, testGroups } from "./test-plan.ts";
 
 // A file with only long tests would fail `npm test` for having no tests. CI would not notice, because it runs the long
 // tests too.
@@ -12,7 +12,7 @@ test("every test file that `npm test` runs has at least one test that is not res
   const empty = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).filter((file) => {
     const text = readFileSync(join(root, file), "utf8");
     if (!/\b(long|full)Test\(/.test(text) || /^\s*(test\(|it\(|if \(isQuick\))/m.test(text)) return false;
-    return quick.includes(groups.find((group) => group.matches(file))?.name ?? "");
+    return quick.includes(testGroups.find((group) => group.matches(file))?.name ?? "");
   });
   assert.deepEqual(empty, []);
 });

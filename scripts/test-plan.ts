@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { root } from "./check.ts";
 
-export interface Group {
+export interface TestGroup {
   readonly name: string;
   /** Whether a test file belongs to this group. If several groups match, the first one in `groups` gets the file. */
   readonly matches: (file: string) => boolean;
@@ -14,7 +14,7 @@ export interface Group {
   readonly limitMs: number;
 }
 
-export interface Stage {
+export interface TestStage {
   /** The names of groups whose files run concurrently. */
   readonly groups: readonly string[];
   /**
@@ -40,15 +40,15 @@ const longUnitTests = [
   /^scripts\/(api-types|layers|test-file)\./,
 ];
 
-const group = (name: string, files: RegExp, limitMs: number): Group => ({
+const groupByPattern = (name: string, files: RegExp, limitMs: number): TestGroup => ({
   name,
   matches: (file) => files.test(file),
   limitMs,
 });
 
-export const groups: readonly Group[] = [
-  group("readme", /^test\/processes\/readme\./, 600_000),
-  group(
+export const testGroups: readonly TestGroup[] = [
+  groupByPattern("readme", /^test\/processes\/readme\./, 600_000),
+  groupByPattern(
     "servers",
     /^(src\/replication\/external\/(etcd|postgres)\/|bench\/(peers\/|run\.)|test\/alerts\/|lab\/torture\/wall-clock\.)/,
     600_000,
@@ -59,27 +59,27 @@ export const groups: readonly Group[] = [
     matches: (file) => conformanceImport.test(readFileSync(resolve(root, file), "utf8")),
     limitMs: 600_000,
   },
-  group("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
+  groupByPattern("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
   // Only `npm run prove` runs this group, because cheaper tests cover the same ground. readers.test.ts also erases a
   // customer, unit tests show that orders take priority over list queries, and office.test.ts visits the same screens
   // as record-label.test.ts.
-  group("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
-  group("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
-  group("histories", /^test\/sim\/histories\./, 1_200_000),
-  group("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
-  group("simulator", /^test\/sim\//, 600_000),
-  group("archives", /^test\/archive\//, 900_000),
-  group("containers", /^test\/containers\//, 900_000),
-  group("toolchains", /^test\/toolchains\//, 900_000),
-  group("faults", faultTests, 600_000),
-  group("processes", /./, 600_000),
+  groupByPattern("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
+  groupByPattern("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
+  groupByPattern("histories", /^test\/sim\/histories\./, 1_200_000),
+  groupByPattern("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
+  groupByPattern("simulator", /^test\/sim\//, 600_000),
+  groupByPattern("archives", /^test\/archive\//, 900_000),
+  groupByPattern("containers", /^test\/containers\//, 900_000),
+  groupByPattern("toolchains", /^test\/toolchains\//, 900_000),
+  groupByPattern("faults", faultTests, 600_000),
+  groupByPattern("processes", /./, 600_000),
 ];
 
 /**
  * Matches the source of a test file that changes or measures its whole process, and so cannot share one with other
  * files.
  */
-const needsOwnProcess = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
+const ownProcessPattern = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
 
 /**
  * How many of the shorter test files in test/ share one process. With more, the last process would keep running long
@@ -90,11 +90,14 @@ const filesPerProcess = 5;
 /**
  * Divides a group's test files among processes. The unit tests of one folder, such as `src/market`, share a process.
  */
-export function processesOf(group: string, files: readonly string[]): readonly (readonly string[])[] {
+export function assignFilesToProcesses(
+  group: string,
+  files: readonly string[],
+): readonly (readonly string[])[] {
   const isByFolder = group === "long-unit" || quickStages.some((stage) => stage.groups.includes(group));
   let shorter = 0;
   const keyOf = (file: string): string | number => {
-    if (needsOwnProcess.test(readFileSync(resolve(root, file), "utf8"))) return file;
+    if (ownProcessPattern.test(readFileSync(resolve(root, file), "utf8"))) return file;
     if (isByFolder) return dirname(file).split("/", 2).join("/");
     return group === "processes" && !slowestFiles.includes(file)
       ? Math.floor(shorter++ / filesPerProcess)
@@ -104,41 +107,41 @@ export function processesOf(group: string, files: readonly string[]): readonly (
 }
 
 /** The stages that `npm test` runs after the static checks. They need no programs besides npm packages. */
-export const quickStages: readonly Stage[] = [
+export const quickStages: readonly TestStage[] = [
   { groups: ["conformance", "cluster", "unit", "readme", "simulator"], concurrency: 3 },
 ];
 
-export const slowStages: readonly Stage[] = [
+export const slowStages: readonly TestStage[] = [
   { groups: ["histories", "engine-histories"], concurrency: 2 },
   { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 3 },
 ];
 
 /** Only `npm run prove` runs these stages. Some need programs that CI does not install, so all their tests may be skipped. */
-export const proveStages: readonly Stage[] = [
+export const proveStages: readonly TestStage[] = [
   { groups: ["variants", "archives", "containers", "toolchains"], concurrency: 1 },
 ];
 
-const proofs = (...names: readonly string[]): readonly string[] =>
+const proofCommands = (...names: readonly string[]): readonly string[] =>
   names.map((name) => `test/proof/run.ts ${name}`);
-const mutantParts = 4;
+const mutantShardCount = 4;
 
 /**
  * Returns the test programs that only `npm run prove` runs, in groups of at most 15 minutes. Each passes if its exit
  * code is 0. They run before the test files, and the timing-sensitive ones come first, so that an overloaded machine is
  * noticed within minutes.
  */
-export function programs(tortureMinutes: number): Readonly<Record<string, readonly string[]>> {
-  const mutants = Array.from({ length: mutantParts }, (_, i) => [
+export function proveProgramsByGroup(tortureMinutes: number): Readonly<Record<string, readonly string[]>> {
+  const mutants = Array.from({ length: mutantShardCount }, (_, i) => [
     `mutants-${i + 1}`,
-    [`test/mutants/run.ts --part ${i + 1}/${mutantParts}`],
+    [`test/mutants/run.ts --part ${i + 1}/${mutantShardCount}`],
   ]);
   return {
     fuzz: ["test/fuzz/run.ts"],
-    "proofs-load": proofs("orders-first", "memory", "catch-up", "live-stock"),
-    "proofs-faults": proofs("leader-kills", "one-key", "pauses", "majority-lost", "dead-parts"),
-    "proofs-caches": proofs("front-ends --only undisturbed --only leader-kills --only transfers"),
-    "proofs-pauses": proofs("front-ends --only pauses"),
-    "proofs-engines": proofs("engine-log"),
+    "proofs-load": proofCommands("orders-first", "memory", "catch-up", "live-stock"),
+    "proofs-faults": proofCommands("leader-kills", "one-key", "pauses", "majority-lost", "dead-parts"),
+    "proofs-caches": proofCommands("front-ends --only undisturbed --only leader-kills --only transfers"),
+    "proofs-pauses": proofCommands("front-ends --only pauses"),
+    "proofs-engines": proofCommands("engine-log"),
     rehearsal: ["test/proof/rehearsal.ts"],
     torture: [`bin/bazaar.mjs torture --seconds ${tortureMinutes * 60}`],
     ...Object.fromEntries(mutants),

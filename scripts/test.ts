@@ -21,19 +21,19 @@ import { performance } from "node:perf_hooks";
 import { parseArgs } from "node:util";
 import { present } from "../src/lib/assert.ts";
 import { isOperatorsVariable } from "../src/lib/command-line/setting.ts";
-import { environment, root, runChecks } from "./check.ts";
-import { provideTools } from "./debian-tools.ts";
+import { root, runChecks, toolEnvironment } from "./check.ts";
+import { provideTestTools } from "./debian-tools.ts";
 import { affectedByChanges } from "./test-changes.ts";
 import { type FileTally, isCi, runProgram, runTestFiles } from "./test-file.ts";
 import {
-  type Group,
-  groups,
-  processesOf,
-  programs,
+  assignFilesToProcesses,
+  proveProgramsByGroup,
   proveStages,
   quickStages,
   slowestFiles,
   slowStages,
+  type TestGroup,
+  testGroups,
 } from "./test-plan.ts";
 
 const { values, positionals } = parseArgs({
@@ -51,12 +51,12 @@ const { values, positionals } = parseArgs({
 const fullLimitMs = 4 * 60 * 60_000;
 
 /** Test files that take at least this many seconds are listed as slow in the output. */
-const slowSeconds = 10;
+const slowFileSeconds = 10;
 
 /** How many lines of each failure the summary repeats, for those who see only the end of the output. */
 const summaryLines = 12;
 
-interface Row {
+interface GroupResult {
   readonly name: string;
   readonly files: number;
   readonly passed: number;
@@ -74,7 +74,7 @@ interface Job {
   readonly run: () => Promise<FileTally>;
 }
 
-const testFiles = (names: readonly string[], group: string, limitMs: number): Job => {
+const createTestFilesJob = (names: readonly string[], group: string, limitMs: number): Job => {
   const files = names.map((name) => resolve(root, name));
   return { names, group, run: () => runTestFiles(files, values.full ? fullLimitMs : limitMs) };
 };
@@ -85,7 +85,7 @@ const secondsSince = (then: number): number => (performance.now() - then) / 1_00
  * Runs jobs concurrently, and returns a result row for each test group. A row's `seconds` is the time until the group's
  * last job ended.
  */
-async function runJobs(jobs: readonly Job[], concurrency: number): Promise<readonly Row[]> {
+async function runJobs(jobs: readonly Job[], concurrency: number): Promise<readonly GroupResult[]> {
   const started = performance.now();
   const rank = ({ names }: Job): number =>
     Math.min(
@@ -100,7 +100,7 @@ async function runJobs(jobs: readonly Job[], concurrency: number): Promise<reado
     for (let job = waiting.shift(); job !== undefined; job = waiting.shift()) {
       const tally = await job.run();
       for (const [name, seconds] of Object.entries(tally.seconds))
-        if (seconds >= slowSeconds) slow.push(`${name.replace(`${root}/`, "")} ${seconds.toFixed(0)} s`);
+        if (seconds >= slowFileSeconds) slow.push(`${name.replace(`${root}/`, "")} ${seconds.toFixed(0)} s`);
       for (const text of tally.report) console.log(`${text}\n`);
       ended.push({ group: job.group, tally, seconds: secondsSince(started) });
     }
@@ -108,7 +108,7 @@ async function runJobs(jobs: readonly Job[], concurrency: number): Promise<reado
   await Promise.all(Array.from({ length: concurrency }, lane));
   const rows = Array.from(
     Map.groupBy(ended, ({ group }) => group),
-    ([name, own]): Row => ({
+    ([name, own]): GroupResult => ({
       name,
       files: own.flatMap(({ tally }) => Object.keys(tally.seconds)).length,
       passed: own.reduce((sum, { tally }) => sum + tally.passed, 0),
@@ -131,11 +131,11 @@ async function runJobs(jobs: readonly Job[], concurrency: number): Promise<reado
 /** Returns all test files, keyed by the name of their test group. */
 function filesByGroup(): ReadonlyMap<string, readonly string[]> {
   const files = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).sort();
-  const groupOf = (file: string): Group | undefined => groups.find(({ matches }) => matches(file));
+  const groupOf = (file: string): TestGroup | undefined => testGroups.find(({ matches }) => matches(file));
   return Map.groupBy(files, (file) => present(groupOf(file), file).name);
 }
 
-async function checkRow(): Promise<Row> {
+async function runStaticChecks(): Promise<GroupResult> {
   const { passed, failed, seconds } = await runChecks(
     process.env.BAZAAR_TEST_DEPTH === "quick" ? "quick" : "all",
   );
@@ -143,10 +143,11 @@ async function checkRow(): Promise<Row> {
 }
 
 /** Prints the table of results and the final "N passed, N failed" line. Returns whether everything passed. */
-function summarize(rows: readonly Row[], seconds: number): boolean {
+function printSummary(rows: readonly GroupResult[], seconds: number): boolean {
   const line = (name: string, ...cells: readonly (number | string)[]): string =>
     name.padEnd(17) + cells.map((cell) => String(cell).padStart(9)).join("");
-  const sum = (count: (row: Row) => number): number => rows.reduce((total, row) => total + count(row), 0);
+  const sum = (count: (row: GroupResult) => number): number =>
+    rows.reduce((total, row) => total + count(row), 0);
   console.log(`\n${line("group", "files", "passed", "failed", "skipped", "seconds")}`);
   const skipped = rows.flatMap((row) => row.skipped);
   const total = { name: "total", files: sum((row) => row.files), skipped, seconds };
@@ -157,7 +158,8 @@ function summarize(rows: readonly Row[], seconds: number): boolean {
   }
   for (const name of skipped) console.log(`skipped: ${relative(root, name)}`);
   for (const text of rows.flatMap((row) => row.failures)) console.log(`\n${text}`);
-  const isExcused = (row: Row): boolean => proveNames.includes(row.name) && row.skipped.length > 0;
+  const isExcused = (row: GroupResult): boolean =>
+    proveGroupNames.includes(row.name) && row.skipped.length > 0;
   const idle = rows.filter((row) => row.passed + row.failed === 0 && !isExcused(row));
   for (const row of idle) console.log(`FAILED: the group ${row.name} ran no test`);
   console.log(
@@ -167,59 +169,61 @@ function summarize(rows: readonly Row[], seconds: number): boolean {
 }
 
 const { only, all, full } = values;
-const parts = full ? programs(Number(values["torture-minutes"])) : {};
-const quickNames = ["check", ...quickStages.flatMap((stage) => stage.groups)];
-const slowNames = [...Object.keys(parts), ...slowStages.flatMap((stage) => stage.groups)];
-const proveNames = full ? proveStages.flatMap((stage) => stage.groups) : [];
-const names = [...quickNames, ...slowNames, ...proveNames];
-const unknownGroups = only?.filter((name) => !names.includes(name)) ?? [];
+const provePrograms = full ? proveProgramsByGroup(Number(values["torture-minutes"])) : {};
+const quickGroupNames = ["check", ...quickStages.flatMap((stage) => stage.groups)];
+const slowGroupNames = [...Object.keys(provePrograms), ...slowStages.flatMap((stage) => stage.groups)];
+const proveGroupNames = full ? proveStages.flatMap((stage) => stage.groups) : [];
+const allGroupNames = [...quickGroupNames, ...slowGroupNames, ...proveGroupNames];
+const unknownGroups = only?.filter((name) => !allGroupNames.includes(name)) ?? [];
 if (unknownGroups.length > 0) {
-  console.error(`no group ${unknownGroups.join(", ")}; there are ${names.join(", ")}`);
+  console.error(`no group ${unknownGroups.join(", ")}; there are ${allGroupNames.join(", ")}`);
   process.exit(2);
 }
-const selectedGroups = new Set(only ?? (all || full ? names : quickNames));
+const selectedGroups = new Set(only ?? (all || full ? allGroupNames : quickGroupNames));
 // Test files and their child processes use the same Node and tools as under npm.
-Object.assign(process.env, environment, full && { BAZAAR_TEST_DEPTH: "full" });
+Object.assign(process.env, toolEnvironment, full && { BAZAAR_TEST_DEPTH: "full" });
 // The slow test groups cannot run at the "quick" depth, so selecting one raises the depth to "standard".
-const hasSlow = all || slowNames.some((name) => selectedGroups.has(name));
-process.env.BAZAAR_TEST_DEPTH ??= hasSlow ? "standard" : "quick";
+const includesSlowGroups = all || slowGroupNames.some((name) => selectedGroups.has(name));
+process.env.BAZAAR_TEST_DEPTH ??= includesSlowGroups ? "standard" : "quick";
 for (const name of Object.keys(process.env).filter(isOperatorsVariable)) delete process.env[name];
 if (full) {
   process.env.BAZAAR_TEST_SEED ??= `${randomInt(2 ** 31)}`;
   console.log(`BAZAAR_TEST_SEED=${process.env.BAZAAR_TEST_SEED}`);
 }
 const startedAt = performance.now();
-const rows: Row[] = [];
+const groupResults: GroupResult[] = [];
 if (positionals.length > 0) {
-  const jobs = positionals.map((file) => testFiles([relative(root, resolve(file))], "files", 600_000));
-  rows.push(...(await runJobs(jobs, 1)));
+  const jobs = positionals.map((file) =>
+    createTestFilesJob([relative(root, resolve(file))], "files", 600_000),
+  );
+  groupResults.push(...(await runJobs(jobs, 1)));
 } else {
-  const missing = [...slowNames, ...proveNames].some((name) => selectedGroups.has(name))
-    ? provideTools()
+  const missing = [...slowGroupNames, ...proveGroupNames].some((name) => selectedGroups.has(name))
+    ? provideTestTools()
     : [];
   if (missing.length > 0) {
     const problem = isCi ? "FAILED: programs are missing, and CI=true" : "some tests will be skipped";
     console.log(`${problem}; to run all tests: apt-get install ${missing.join(" ")}`);
     if (isCi) process.exit(1);
   }
-  if (selectedGroups.has("check")) rows.push(await checkRow());
-  for (const [group, commands] of Object.entries(parts)) {
+  if (selectedGroups.has("check")) groupResults.push(await runStaticChecks());
+  for (const [group, commands] of Object.entries(provePrograms)) {
     const jobs = commands.map(
       (name): Job => ({ names: [name], group, run: () => runProgram(name, fullLimitMs) }),
     );
-    if (selectedGroups.has(group)) rows.push(...(await runJobs(jobs, 1)));
+    if (selectedGroups.has(group)) groupResults.push(...(await runJobs(jobs, 1)));
   }
   const files = filesByGroup();
   const isWanted = values.changed ? affectedByChanges(root) : () => true;
   for (const stage of [...quickStages, ...slowStages, ...proveStages]) {
-    const jobs = groups
+    const jobs = testGroups
       .filter(({ name }) => stage.groups.includes(name) && selectedGroups.has(name))
       .flatMap(({ name, limitMs }) =>
-        processesOf(name, present(files.get(name), `files of ${name}`).filter(isWanted)).map((own) =>
-          testFiles(own, name, limitMs),
+        assignFilesToProcesses(name, present(files.get(name), `files of ${name}`).filter(isWanted)).map(
+          (own) => createTestFilesJob(own, name, limitMs),
         ),
       );
-    if (jobs.length > 0) rows.push(...(await runJobs(jobs, stage.concurrency)));
+    if (jobs.length > 0) groupResults.push(...(await runJobs(jobs, stage.concurrency)));
   }
 }
-process.exitCode = summarize(rows, secondsSince(startedAt)) ? 0 : 1;
+process.exitCode = printSummary(groupResults, secondsSince(startedAt)) ? 0 : 1;

@@ -3,26 +3,27 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-const read = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), "utf8");
+const readRepositoryFile = (path: string): string =>
+  readFileSync(new URL(`../${path}`, import.meta.url), "utf8");
 
 test("the systemd unit can write to the documented archive path, and starts if that volume is missing", () => {
-  const [, archive = ""] = /--archive (\/\S+)/.exec(read("docs/backups.md")) ?? [];
-  const [, writable] = /^ReadWritePaths=-(\S+)$/m.exec(read("deploy/bazaar.service")) ?? [];
+  const [, archive = ""] = /--archive (\/\S+)/.exec(readRepositoryFile("docs/backups.md")) ?? [];
+  const [, writable] = /^ReadWritePaths=-(\S+)$/m.exec(readRepositoryFile("deploy/bazaar.service")) ?? [];
   assert.ok(archive.startsWith(`${writable}/`), `${archive} is not below ${writable}`);
 });
 
 test("the systemd unit sets OOMPolicy=continue and Restart=on-failure, both in deploy/ and in the manual", () => {
   for (const path of ["deploy/bazaar.service", "docs/operations.md"]) {
-    const [service = ""] = /^\[Service\]\n(.+\n)+/m.exec(read(path)) ?? [];
+    const [service = ""] = /^\[Service\]\n(.+\n)+/m.exec(readRepositoryFile(path)) ?? [];
     assert.match(service, /^OOMPolicy=continue$/m, path);
     assert.match(service, /^Restart=on-failure$/m, path);
   }
 });
 
 test("the manual's upgrade steps say which old versions lack the `drain` subcommand", () => {
-  const release = read("CHANGELOG.md")
+  const release = readRepositoryFile("CHANGELOG.md")
     .split("\n## ")
     .findLast((section) => section.includes("`drain`"));
-  const [, steps = ""] = read("docs/several-machines.md").split("\n## Upgrade\n");
+  const [, steps = ""] = readRepositoryFile("docs/several-machines.md").split("\n## Upgrade\n");
   assert.ok(steps.includes(`before ${release?.split("\n")[0]} have no \`drain\``));
 });

@@ -12,7 +12,7 @@ const { heartbeatMs, electionTimeoutMinMs } = raftTimes;
 const { leaseMs, renewEveryMs, driftMargin } = leaseTimes;
 const { linesPerOrder, quantityMax, stockMax, bodyBytes } = requestLimits;
 
-const relations: Readonly<Record<string, boolean>> = {
+const limitInvariants: Readonly<Record<string, boolean>> = {
   "the election timeout is at least five heartbeat intervals": heartbeatMs * 5 <= electionTimeoutMinMs,
   "two heartbeat intervals plus two Raft ticks are shorter than half the election timeout":
     2 * heartbeatMs + 2 * raftTimes.tickMs < electionTimeoutMinMs / 2,
@@ -28,4 +28,4 @@ const relations: Readonly<Record<string, boolean>> = {
     orderTimes.readDeadlineMs < orderTimes.deadlineMs,
 };
 
-for (const [relation, holds] of Object.entries(relations)) test(relation, () => assert.ok(holds));
+for (const [relation, holds] of Object.entries(limitInvariants)) test(relation, () => assert.ok(holds));

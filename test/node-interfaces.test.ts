@@ -10,13 +10,13 @@ import { test } from "node:test";
 /**
  * Matches any field name with one leading underscore. Bazaar has no such fields, so a match is a private field of Node.
  */
-const underscoreField =
+const underscoreFieldPattern =
   /(?<!\.\.)\.(_[a-z]\w*)|["'`](_[a-z]\w*)["'`]\s*(?:\]|in\b)|(?:[{;]|readonly)\s*(_[a-z]\w*)\s*[?:,}]|,\s*(_[a-z]\w*)\s*(?:\}|\?:)/g;
 /** Matches the undocumented fields of Node's HTTP objects that have no leading underscore. */
-const undocumented = /\b(httpAllowHalfOpen|shouldKeepAlive|assignSocket|detachSocket)\b/g;
+const undocumentedFieldPattern = /\b(httpAllowHalfOpen|shouldKeepAlive|assignSocket|detachSocket)\b/g;
 
-function privateNames(source: string): readonly (string | undefined)[] {
-  const matches = [...source.matchAll(underscoreField), ...source.matchAll(undocumented)];
+function findPrivateFieldNames(source: string): readonly (string | undefined)[] {
+  const matches = [...source.matchAll(underscoreFieldPattern), ...source.matchAll(undocumentedFieldPattern)];
   return matches.map(([, ...groups]) => groups.find((name) => name !== undefined));
 }
 
@@ -31,9 +31,11 @@ test("the scan for Node's private fields finds every syntax of field access, and
     "Object.assign(reply, { _last: true })",
     "Socket & { readonly _last?: boolean }",
   ])
-    assert.deepEqual(privateNames(source), ["_last"], source);
-  assert.deepEqual(privateNames("Object.assign(server, { httpAllowHalfOpen: true })"), ["httpAllowHalfOpen"]);
-  assert.deepEqual(privateNames("(_request, _socket: Duplex, ..._more) => 1_000"), []);
+    assert.deepEqual(findPrivateFieldNames(source), ["_last"], source);
+  assert.deepEqual(findPrivateFieldNames("Object.assign(server, { httpAllowHalfOpen: true })"), [
+    "httpAllowHalfOpen",
+  ]);
+  assert.deepEqual(findPrivateFieldNames("(_request, _socket: Duplex, ..._more) => 1_000"), []);
 });
 
 test("src uses no private or undocumented field of Node's sockets and HTTP objects", () => {
@@ -41,7 +43,7 @@ test("src uses no private or undocumented field of Node's sockets and HTTP objec
   const files = globSync("**/*.ts", { cwd }).filter((file) => !/\.test(-support)?\.ts$/.test(file));
   assert.ok(files.includes("processes/frontend/connections/http-connection.ts"));
   const found = files.flatMap((file) =>
-    privateNames(readFileSync(join(cwd, file), "utf8")).map((name) => `${file}: ${name}`),
+    findPrivateFieldNames(readFileSync(join(cwd, file), "utf8")).map((name) => `${file}: ${name}`),
   );
   assert.deepEqual(found, []);
 });

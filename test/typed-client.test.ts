@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { BazaarClient } from "../src/client/client.ts";
 import { startWorld, type WorldOptions } from "../src/processes/frontend/testing/fake-world.test-support.ts";
 
-async function against(t: TestContext, options: WorldOptions = {}): Promise<BazaarClient> {
+async function startClientAndMarket(t: TestContext, options: WorldOptions = {}): Promise<BazaarClient> {
   const world = await startWorld(options);
   const client = new BazaarClient({ url: world.url });
   t.after(async () => {
@@ -15,7 +15,7 @@ async function against(t: TestContext, options: WorldOptions = {}): Promise<Baza
 }
 
 test("the client adds an item with a SKU, and can then look it up and order it by that SKU", async (t) => {
-  const client = await against(t);
+  const client = await startClientAndMarket(t);
   const sku = "4006381333931";
   const added = await client.addItem({ name: "Pen", sku, priceMinor: 250, quantity: 9 });
   assert.equal(added.kind === "changed" && added.item.sku, sku);
@@ -32,7 +32,7 @@ test("the client adds an item with a SKU, and can then look it up and order it b
 });
 
 test("the client's eachChange yields past changes from the change feed, and then waits for new ones", async (t) => {
-  const client = await against(t);
+  const client = await startClientAndMarket(t);
   await client.order({ name: "FishCo", quantity: 2 });
   await client.addItem({ name: "Pen", priceMinor: 250, quantity: 9 });
   const feed = client.eachChange({ limit: 1 });
@@ -52,14 +52,14 @@ test("the client's eachChange yields past changes from the change feed, and then
 });
 
 test("an order with maxPriceMinor is refused if the item's price is higher", async (t) => {
-  const client = await against(t);
+  const client = await startClientAndMarket(t);
   const dear = await client.order({ name: "FishCo", quantity: 1, maxPriceMinor: 1_798 });
   assert.deepEqual(dear.kind === "refused" && [dear.reason, dear.priceMinor], ["price-changed", 1_799]);
   assert.equal((await client.order({ name: "FishCo", quantity: 1, maxPriceMinor: 1_799 })).kind, "placed");
 });
 
 test("a client without the operator's token sees an order's customer only if it sends the order's secret", async (t) => {
-  const client = await against(t, { token: "sesame" });
+  const client = await startClientAndMarket(t, { token: "sesame" });
   const placed = await client.order({ name: "FishCo", quantity: 1, customer: "Ada" });
   assert(placed.kind === "placed");
   const { number, secret } = placed.order;
@@ -75,7 +75,7 @@ test("a client without the operator's token sees an order's customer only if it 
 });
 
 test("the client can create, extend, confirm and release holds, and a hold cannot be confirmed twice or after its release", async (t) => {
-  const client = await against(t);
+  const client = await startClientAndMarket(t);
   const made = await client.hold({ lines: [{ name: "FishCo", quantity: 2 }], expiresIn: 60 });
   assert(made.kind === "held");
   const { id, totalMinor } = made.hold;
@@ -103,7 +103,7 @@ test("the client can create, extend, confirm and release holds, and a hold canno
 });
 
 test("a hold that is too long is refused with the longest allowed duration", async (t) => {
-  const client = await against(t, { token: "sesame" });
+  const client = await startClientAndMarket(t, { token: "sesame" });
   const refused = await client.hold({ name: "FishCo", quantity: 1, expiresIn: 3_600 });
   assert.deepEqual(refused.kind === "refused" && [refused.reason, refused.secondsLeft], [
     "hold-too-long",
@@ -112,7 +112,7 @@ test("a hold that is too long is refused with the longest allowed duration", asy
 });
 
 test("the client reads an order's history, and a sales report that includes the order and its return", async (t) => {
-  const client = await against(t);
+  const client = await startClientAndMarket(t);
   await client.order({ name: "FishCo", quantity: 2 });
   await client.returnUnits(0, { lines: [{ line: 0, quantity: 1 }] });
   const history = await client.orderHistory(0);

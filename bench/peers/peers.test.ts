@@ -10,18 +10,18 @@ import { test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
-import { startForked } from "../servers.ts";
+import { startForkedServer } from "../servers.ts";
 
 const peers = [
   { name: "sqlite", isInstalled: true },
   { name: "postgres", isInstalled: findPostgresPrograms() !== undefined },
 ];
 
-const order = (id: number, quantity = 1): object => ({ lines: [{ id, quantity }], type: "buy" });
+const orderBody = (id: number, quantity = 1): object => ({ lines: [{ id, quantity }], type: "buy" });
 
 for (const { name, isInstalled } of peers) {
   test(`${name} never oversells, with single orders or batches`, { skip: !isInstalled }, async () => {
-    const server = await startForked(`./peers/${name}.ts`, ["--units", "20"]);
+    const server = await startForkedServer(`./peers/${name}.ts`, ["--units", "20"]);
     const post = (path: string, body: object): Promise<Response> =>
       fetch(server.url + path, { method: "POST", body: JSON.stringify(body) });
     const quantityOf = async (id: number): Promise<number> => {
@@ -31,14 +31,14 @@ for (const { name, isInstalled } of peers) {
       return data.quantity;
     };
     try {
-      const replies = await Promise.all(Array.from({ length: 30 }, () => post("/orders", order(1))));
+      const replies = await Promise.all(Array.from({ length: 30 }, () => post("/orders", orderBody(1))));
       const statuses = replies.map(({ status }) => status);
       assert.equal(statuses.filter((status) => status === 200).length, 20);
       assert.equal(statuses.filter((status) => status === 409).length, 10);
       assert.equal(await quantityOf(1), 0);
 
       // Send two concurrent batches that lock the same items in opposite order.
-      const orders = Array.from({ length: 30 }, (_, i) => order(2 + (i % 2)));
+      const orders = Array.from({ length: 30 }, (_, i) => orderBody(2 + (i % 2)));
       const batches = [orders, orders.toReversed()].map(async (some) => {
         const reply = await post("/orders/batch", { orders: some });
         return ((await reply.json()) as { data: readonly { data?: { lines: object[] } }[] }).data;
@@ -54,7 +54,7 @@ for (const { name, isInstalled } of peers) {
       assert.deepEqual(first, { number: 1, type: "buy", lines, totalMinor: 100 });
       assert(Math.abs(Date.parse(at) - Date.now()) < 60_000);
       assert.equal((await fetch(`${server.url}/orders/999`)).status, 404);
-      assert.equal((await post("/orders", order(1, 0))).status, 400);
+      assert.equal((await post("/orders", orderBody(1, 0))).status, 400);
     } finally {
       await server.close();
     }
@@ -71,7 +71,7 @@ for (const { name, isInstalled } of peers) {
       else process.env.TMPDIR = TMPDIR;
       rmSync(directory, { recursive: true, force: true });
     });
-    const server = await startForked(`./peers/${name}.ts`);
+    const server = await startForkedServer(`./peers/${name}.ts`);
     const parts = await server.parts();
     assert.equal(readdirSync(directory).length, 1);
     for (const pid of parts.get("node") ?? []) process.kill(pid, "SIGKILL");

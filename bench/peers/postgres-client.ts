@@ -7,25 +7,25 @@ import { connect, type Socket } from "node:net";
 
 export type Row = readonly (string | null)[];
 
-export interface Execution {
+export interface StatementCall {
   /** The name of a prepared statement. */
   readonly statement: string;
   readonly values: readonly (string | number | null)[];
 }
 
-const int16 = (n: number): Buffer => Buffer.from([n >> 8, n & 255]);
-const int32 = (n: number): Buffer => Buffer.from([n >>> 24, (n >> 16) & 255, (n >> 8) & 255, n & 255]);
-const zero = "\0";
+const encodeInt16 = (n: number): Buffer => Buffer.from([n >> 8, n & 255]);
+const encodeInt32 = (n: number): Buffer => Buffer.from([n >>> 24, (n >> 16) & 255, (n >> 8) & 255, n & 255]);
+const nullTerminator = "\0";
 
 function encodeMessage(type: string, ...parts: readonly (string | Buffer)[]): Buffer {
   const body = Buffer.concat(parts.map((part) => (typeof part === "string" ? Buffer.from(part) : part)));
-  return Buffer.concat([Buffer.from(type), int32(body.length + 4), body]);
+  return Buffer.concat([Buffer.from(type), encodeInt32(body.length + 4), body]);
 }
 
-const sync = encodeMessage("S");
+const syncMessage = encodeMessage("S");
 
 /** Encodes the Bind and Execute messages directly into one buffer, because every order needs them. */
-function encodeExecution({ statement, values }: Execution): Buffer {
+function encodeStatementCall({ statement, values }: StatementCall): Buffer {
   const texts = values.map((value) => (value === null ? null : String(value)));
   const valuesLength = texts.reduce((sum, text) => sum + 4 + Buffer.byteLength(text ?? ""), 0);
   const bindLength = 4 + 1 + statement.length + 1 + 2 + 2 + valuesLength + 2;
@@ -48,7 +48,7 @@ function encodeExecution({ statement, values }: Execution): Buffer {
   return buffer;
 }
 
-function rowOf(payload: Buffer): Row {
+function decodeDataRow(payload: Buffer): Row {
   const row: (string | null)[] = [];
   let at = 2;
   for (let left = payload.readInt16BE(0); left > 0; left--) {
@@ -63,11 +63,11 @@ function rowOf(payload: Buffer): Row {
 /** One connection to PostgreSQL. It runs one transaction at a time. */
 export class PostgresConnection {
   readonly #socket: Socket;
-  #received: Buffer = Buffer.alloc(0);
-  #results: Row[][] = [];
-  #rows: Row[] = [];
+  #receiveBuffer: Buffer = Buffer.alloc(0);
+  #rowsByStatement: Row[][] = [];
+  #currentRows: Row[] = [];
   #error: Error | undefined;
-  #done: PromiseWithResolvers<readonly Row[][]> = Promise.withResolvers();
+  #pendingResult: PromiseWithResolvers<readonly Row[][]> = Promise.withResolvers();
 
   private constructor(socket: Socket) {
     this.#socket = socket;
@@ -75,9 +75,9 @@ export class PostgresConnection {
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     // Without an error listener, a connection reset would crash the process. The "close" handler reports the failure.
     socket.on("error", () => undefined);
-    socket.on("close", () => this.#done.reject(new Error("PostgreSQL closed the connection")));
+    socket.on("close", () => this.#pendingResult.reject(new Error("PostgreSQL closed the connection")));
     // While no transaction runs, nobody awaits this promise, so its rejection must be handled here.
-    this.#done.promise.catch(() => undefined);
+    this.#pendingResult.promise.catch(() => undefined);
   }
 
   static async connect(
@@ -88,65 +88,72 @@ export class PostgresConnection {
     await once(socket, "connect");
     const connection = new PostgresConnection(socket);
     // The startup message has the protocol version (3.0), then parameter names and values.
-    const startup = Buffer.concat([int32(196_608), Buffer.from("user\0postgres\0database\0postgres\0\0")]);
-    await connection.#send(Buffer.concat([int32(startup.length + 4), startup]));
+    const startup = Buffer.concat([
+      encodeInt32(196_608),
+      Buffer.from("user\0postgres\0database\0postgres\0\0"),
+    ]);
+    await connection.#send(Buffer.concat([encodeInt32(startup.length + 4), startup]));
     const prepare = Object.entries(statements).map(([name, text]) =>
-      encodeMessage("P", name, zero, text, zero, int16(0)),
+      encodeMessage("P", name, nullTerminator, text, nullTerminator, encodeInt16(0)),
     );
-    await connection.#send(Buffer.concat([...prepare, sync]));
+    await connection.#send(Buffer.concat([...prepare, syncMessage]));
     return connection;
   }
 
   /** Runs the statements in one transaction. Resolves to the rows of each statement. */
-  async run(executions: readonly Execution[]): Promise<readonly Row[][]> {
-    return await this.#send(Buffer.concat([...executions.map(encodeExecution), sync]));
+  async run(executions: readonly StatementCall[]): Promise<readonly Row[][]> {
+    return await this.#send(Buffer.concat([...executions.map(encodeStatementCall), syncMessage]));
   }
 
   /** Runs SQL statements that have no parameters, and discards their results. */
-  async script(text: string): Promise<void> {
-    await this.#send(encodeMessage("Q", text, zero));
+  async runScript(text: string): Promise<void> {
+    await this.#send(encodeMessage("Q", text, nullTerminator));
   }
 
   async #send(bytes: Buffer): Promise<readonly Row[][]> {
-    this.#done = Promise.withResolvers();
-    this.#results = [];
-    this.#rows = [];
+    this.#pendingResult = Promise.withResolvers();
+    this.#rowsByStatement = [];
+    this.#currentRows = [];
     this.#error = undefined;
     this.#socket.write(bytes);
-    return await this.#done.promise;
+    return await this.#pendingResult.promise;
   }
 
   #receive(chunk: Buffer): void {
-    this.#received = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk]);
+    this.#receiveBuffer =
+      this.#receiveBuffer.length === 0 ? chunk : Buffer.concat([this.#receiveBuffer, chunk]);
     let at = 0;
-    while (this.#received.length >= at + 5) {
-      const end = at + 1 + this.#received.readInt32BE(at + 1);
-      if (this.#received.length < end) break;
-      this.#handle(String.fromCharCode(this.#received[at] ?? 0), this.#received.subarray(at + 5, end));
+    while (this.#receiveBuffer.length >= at + 5) {
+      const end = at + 1 + this.#receiveBuffer.readInt32BE(at + 1);
+      if (this.#receiveBuffer.length < end) break;
+      this.#handleMessage(
+        String.fromCharCode(this.#receiveBuffer[at] ?? 0),
+        this.#receiveBuffer.subarray(at + 5, end),
+      );
       at = end;
     }
-    this.#received = this.#received.subarray(at);
+    this.#receiveBuffer = this.#receiveBuffer.subarray(at);
   }
 
-  #handle(type: string, payload: Buffer): void {
+  #handleMessage(type: string, payload: Buffer): void {
     // Other message types are mere acknowledgements or notices, and are ignored.
     switch (type) {
       case "R":
         if (payload.readInt32BE(0) !== 0) this.#error = new Error("PostgreSQL asks for a password");
         break;
       case "D":
-        this.#rows.push(rowOf(payload));
+        this.#currentRows.push(decodeDataRow(payload));
         break;
       case "C":
-        this.#results.push(this.#rows);
-        this.#rows = [];
+        this.#rowsByStatement.push(this.#currentRows);
+        this.#currentRows = [];
         break;
       case "E":
-        this.#error = new Error(payload.toString().replaceAll(zero, " "));
+        this.#error = new Error(payload.toString().replaceAll(nullTerminator, " "));
         break;
       case "Z":
-        if (this.#error === undefined) this.#done.resolve(this.#results);
-        else this.#done.reject(this.#error);
+        if (this.#error === undefined) this.#pendingResult.resolve(this.#rowsByStatement);
+        else this.#pendingResult.reject(this.#error);
         break;
       default:
     }
@@ -159,28 +166,29 @@ export class PostgresConnection {
 
 /** A fixed number of connections. Transactions wait for a free one, first come, first served. */
 export class PostgresPool {
-  readonly #all: readonly PostgresConnection[];
-  readonly #idle: PostgresConnection[];
-  readonly #waiting: ((connection: PostgresConnection) => void)[] = [];
+  readonly #allConnections: readonly PostgresConnection[];
+  readonly #idleConnections: PostgresConnection[];
+  readonly #waitingCallers: ((connection: PostgresConnection) => void)[] = [];
 
   constructor(connections: readonly PostgresConnection[]) {
-    this.#all = connections;
-    this.#idle = [...connections];
+    this.#allConnections = connections;
+    this.#idleConnections = [...connections];
   }
 
-  async run(executions: readonly Execution[]): Promise<readonly Row[][]> {
+  async run(executions: readonly StatementCall[]): Promise<readonly Row[][]> {
     const connection =
-      this.#idle.pop() ?? (await new Promise<PostgresConnection>((resolve) => this.#waiting.push(resolve)));
+      this.#idleConnections.pop() ??
+      (await new Promise<PostgresConnection>((resolve) => this.#waitingCallers.push(resolve)));
     try {
       return await connection.run(executions);
     } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#idle.push(connection);
+      const next = this.#waitingCallers.shift();
+      if (next === undefined) this.#idleConnections.push(connection);
       else next(connection);
     }
   }
 
   close(): void {
-    for (const connection of this.#all) connection.close();
+    for (const connection of this.#allConnections) connection.close();
   }
 }

@@ -5,7 +5,7 @@
  */
 
 /** `items` has a fill factor of 50: without free space on its page, every stock update would also update the index. */
-export const tables = `
+export const createTablesSql = `
   CREATE TABLE items (id integer PRIMARY KEY, name text, price_minor integer, quantity integer CHECK (quantity >= 0))
     WITH (fillfactor = 50);
   CREATE TABLE orders (number bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, item integer, name text,
@@ -34,7 +34,7 @@ const unlessReplayedSql = "FROM (SELECT) one LEFT JOIN item ON true WHERE NOT EX
 /** The last column says whether the row is a replay of a stored answer. */
 const newOrReplayedSql = "SELECT *, false FROM made UNION ALL SELECT *, true FROM earlier";
 
-export const statements = {
+export const preparedStatements = {
   place: `
     WITH item AS (
       UPDATE items SET quantity = quantity - $2::integer WHERE id = $1::integer AND quantity >= $2::integer

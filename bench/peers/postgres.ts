@@ -4,17 +4,17 @@
  */
 import { randomUUID } from "node:crypto";
 import { options } from "./options.ts";
-import { type Execution, PostgresConnection, PostgresPool, type Row } from "./postgres-client.ts";
-import { statements, tables } from "./postgres-schema.ts";
+import { PostgresConnection, PostgresPool, type Row, type StatementCall } from "./postgres-client.ts";
+import { createTablesSql, preparedStatements } from "./postgres-schema.ts";
 import { startPostgresServers } from "./postgres-servers.ts";
 import {
+  initialItems,
   isSameRequest,
+  type KeyedOutcome,
   type KeyedRequest,
-  type Line,
-  type Outcome,
+  type OrderLine,
   orderJson,
-  serve,
-  stocks,
+  serveShop,
 } from "./shop.ts";
 
 const poolSize = 16;
@@ -23,47 +23,51 @@ const expireEveryMs = 1_000;
 const servers = await startPostgresServers(options.standby);
 const { port } = servers;
 const setupConnection = await PostgresConnection.connect(port, {});
-await setupConnection.script(tables);
-const rows = stocks().map(
+await setupConnection.runScript(createTablesSql);
+const itemValuesSql = initialItems().map(
   ({ id, name, priceMinor, quantity }) => `(${id}, '${name}', ${priceMinor}, ${quantity})`,
 );
-await setupConnection.script(`INSERT INTO items VALUES ${rows.join(", ")}`);
+await setupConnection.runScript(`INSERT INTO items VALUES ${itemValuesSql.join(", ")}`);
 // Analyze only `items`. If the planner knew that the other tables are empty, it would prepare full table scans for
 // them.
-await setupConnection.script("VACUUM ANALYZE items");
+await setupConnection.runScript("VACUUM ANALYZE items");
 setupConnection.close();
 const pool = new PostgresPool(
-  await Promise.all(Array.from({ length: poolSize }, () => PostgresConnection.connect(port, statements))),
+  await Promise.all(
+    Array.from({ length: poolSize }, () => PostgresConnection.connect(port, preparedStatements)),
+  ),
 );
 
-const execution = ({ id, quantity }: Line, at: string): Execution => {
+const placeOrderCall = ({ id, quantity }: OrderLine, at: string): StatementCall => {
   return { statement: "place", values: [id, quantity, at] };
 };
 
-function placedOrderJson(line: Line, [row]: readonly Row[] = [], at: string): string | undefined {
+function placedOrderJson(line: OrderLine, [row]: readonly Row[] = [], at: string): string | undefined {
   return row && orderJson(Number(row[0]), line, row[1] ?? "", Number(row[2]), at);
 }
 
-const lineOf = (row: Row): Line => ({ id: Number(row[1]), quantity: Number(row[2]) });
+const rowToOrderLine = (row: Row): OrderLine => ({ id: Number(row[1]), quantity: Number(row[2]) });
 
-function orderOf(row: Row): string | undefined {
+function rowToOrderJson(row: Row): string | undefined {
   const [number, , , name, price, at, customer] = row;
-  return name ? orderJson(Number(number), lineOf(row), name, Number(price), at ?? "", customer) : undefined;
+  return name
+    ? orderJson(Number(number), rowToOrderLine(row), name, Number(price), at ?? "", customer)
+    : undefined;
 }
 
-function holdOf(row: Row): string | undefined {
+function rowToHoldJson(row: Row): string | undefined {
   const [id, , quantity, name, price, expiresAt, customer] = row;
   if (!name) return undefined;
-  const lines = [{ ...lineOf(row), name, priceMinor: Number(price) }];
+  const lines = [{ ...rowToOrderLine(row), name, priceMinor: Number(price) }];
   return JSON.stringify({ id, lines, totalMinor: Number(quantity) * Number(price), expiresAt, customer });
 }
 
-const isRowOf =
+const rowMatchesRequest =
   (request: KeyedRequest) =>
   (row: Row): boolean =>
-    isSameRequest({ ...lineOf(row), customer: row[6] ?? null }, request);
+    isSameRequest({ ...rowToOrderLine(row), customer: row[6] ?? null }, request);
 
-const uniqueViolation = "C23505";
+const uniqueViolationCode = "C23505";
 
 /**
  * Runs a statement that has an idempotency key, and retries it once after a race. Two simultaneous requests with the
@@ -71,13 +75,13 @@ const uniqueViolation = "C23505";
  * had no effect, and its retry returns the first request's result.
  */
 async function runIdempotent(
-  keyed: Execution,
+  keyed: StatementCall,
   isSame: (row: Row) => boolean,
   jsonOf: (row: Row) => string | undefined,
-): Promise<Outcome> {
+): Promise<KeyedOutcome> {
   const attempt = async (): Promise<Row | undefined> => (await pool.run([keyed]))[0]?.[0];
   const found = await attempt().catch((error: Error) => {
-    if (!error.message.includes(uniqueViolation)) throw error;
+    if (!error.message.includes(uniqueViolationCode)) throw error;
   });
   const row = found ?? (await attempt());
   if (row?.at(-1) !== "t") return { kind: "new", json: row && jsonOf(row) };
@@ -92,18 +96,18 @@ const expiryTimer =
         expireEveryMs,
       );
 
-serve(
+serveShop(
   {
     order: async (line) => {
       const at = new Date().toISOString();
-      const [result] = await pool.run([execution(line, at)]);
+      const [result] = await pool.run([placeOrderCall(line, at)]);
       return placedOrderJson(line, result, at);
     },
     // The whole batch is one pipelined transaction. Its lines are sorted by item id, so that batches cannot deadlock.
     orders: async (lines) => {
       const at = new Date().toISOString();
       const sorted = [...lines.entries()].sort(([, a], [, b]) => a.id - b.id);
-      const results = await pool.run(sorted.map(([, line]) => execution(line, at)));
+      const results = await pool.run(sorted.map(([, line]) => placeOrderCall(line, at)));
       const replies = new Array<string | undefined>(lines.length);
       for (const [i, [index, line]] of sorted.entries())
         replies[index] = placedOrderJson(line, results[i], at);
@@ -114,23 +118,23 @@ serve(
         const { id, quantity, customer, key } = request;
         return runIdempotent(
           { statement: "placeOnce", values: [id, quantity, customer, key] },
-          isRowOf(request),
-          orderOf,
+          rowMatchesRequest(request),
+          rowToOrderJson,
         );
       },
       ofCustomer: async (customer) => {
         const [found = []] = await pool.run([{ statement: "ofCustomer", values: [customer] }]);
-        return found.flatMap((row) => orderOf(row) ?? []);
+        return found.flatMap((row) => rowToOrderJson(row) ?? []);
       },
     },
     holds: {
       hold: (request, seconds) => {
         const { id, quantity, customer, key } = request;
         const values = [id, quantity, customer, key, randomUUID().replaceAll("-", ""), seconds];
-        return runIdempotent({ statement: "hold", values }, isRowOf(request), holdOf);
+        return runIdempotent({ statement: "hold", values }, rowMatchesRequest(request), rowToHoldJson);
       },
       confirm: (id, key) =>
-        runIdempotent({ statement: "confirm", values: [id, key] }, (row) => row[7] === id, orderOf),
+        runIdempotent({ statement: "confirm", values: [id, key] }, (row) => row[7] === id, rowToOrderJson),
     },
     item: async (id) => {
       const [[row] = []] = await pool.run([{ statement: "item", values: [id] }]);
@@ -140,7 +144,7 @@ serve(
     },
     orderNumber: async (number) => {
       const [[row] = []] = await pool.run([{ statement: "order", values: [number] }]);
-      return row && orderOf(row);
+      return row && rowToOrderJson(row);
     },
     close: async () => {
       clearInterval(expiryTimer);

@@ -1,14 +1,14 @@
 /** Finds the installed database programs, and runs their servers in a temporary directory. */
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
-import type { Tool } from "../../scripts/debian-tools.ts";
+import type { DebianTool } from "../../scripts/debian-tools.ts";
 import { findProgram } from "../../scripts/debian-tools.ts";
 import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
 import type { TemporaryDirectory } from "../temporary-directory.ts";
 
 export const hasWrk = (): boolean => findProgram("wrk") !== undefined;
 
-export const databaseTools: readonly Tool[] = [
+export const databaseTools: readonly DebianTool[] = [
   { debianPackage: "postgresql", isThere: () => findPostgresPrograms() !== undefined },
   { debianPackage: "etcd-server", isThere: () => findProgram("etcd") !== undefined },
   { debianPackage: "wrk", isThere: hasWrk },

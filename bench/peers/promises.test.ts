@@ -6,12 +6,12 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { buyerToken } from "../../lab/harness/buyer-token.ts";
+import { createBuyerToken } from "../../lab/harness/buyer-token.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { signBuyerToken } from "../../src/client/sign-buyer-token.ts";
 import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
-import { type Server, startForked } from "../servers.ts";
-import { hotItemHolds, shopOrders } from "../shop-load.ts";
+import { type Server, startForkedServer } from "../servers.ts";
+import { hotItemHoldLoad, shopOrderLoad } from "../shop-load.ts";
 import { shopItemCount, unitsPerItem } from "../workload.ts";
 import { hasWrk } from "./programs.ts";
 
@@ -27,10 +27,10 @@ interface Answer {
 /**
  * Runs a baseline server for the duration of the enclosing `describe`, and returns helpers that send requests to it.
  */
-function peer(name: string, words: readonly string[]) {
+function setUpPeerServer(name: string, words: readonly string[]) {
   let server: Server;
   before(async () => {
-    server = await startForked(`./peers/${name}.ts`, ["--items", `${shopItemCount}`, ...words]);
+    server = await startForkedServer(`./peers/${name}.ts`, ["--items", `${shopItemCount}`, ...words]);
   });
   after(() => server.close());
   const post = async (path: string, key: string, body: object, token = ""): Promise<Answer> => {
@@ -49,14 +49,14 @@ function peer(name: string, words: readonly string[]) {
   return { server: (): Server => server, post, get, taken };
 }
 
-const dataOf = ({ text }: Answer): Readonly<Record<string, unknown>> =>
+const parseAnswerData = ({ text }: Answer): Readonly<Record<string, unknown>> =>
   (JSON.parse(text) as { data: Record<string, unknown> }).data;
 
 /**
  * Sends a request ten times concurrently, then once more. Asserts that exactly one is executed, and that all get the
  * same answer.
  */
-async function repeated(send: () => Promise<Answer>): Promise<Answer> {
+async function assertExecutedOnce(send: () => Promise<Answer>): Promise<Answer> {
   const answers = [...(await Promise.all(Array.from({ length: 10 }, send))), await send()];
   const [first, ...others] = answers.filter(({ isReplayed }) => !isReplayed);
   assert(first !== undefined);
@@ -65,34 +65,37 @@ async function repeated(send: () => Promise<Answer>): Promise<Answer> {
   return first;
 }
 
-const order = (id: number, customer = "ann", quantity = 1): object => ({
+const orderBody = (id: number, customer = "ann", quantity = 1): object => ({
   lines: [{ id, quantity }],
   customer,
 });
 
-function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>): void {
+function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof setUpPeerServer>): void {
   test("a repeated idempotency key places no second order, and replays the first answer, even a refusal", async () => {
-    assert.equal((await repeated(() => post("/orders", "a", order(2)))).status, 200);
-    assert.equal((await repeated(() => post("/orders", "b", order(2, "ann", unitsPerItem)))).status, 409);
-    for (const other of [order(3), order(2, "bob"), order(2, "ann", 2)]) {
+    assert.equal((await assertExecutedOnce(() => post("/orders", "a", orderBody(2)))).status, 200);
+    assert.equal(
+      (await assertExecutedOnce(() => post("/orders", "b", orderBody(2, "ann", unitsPerItem)))).status,
+      409,
+    );
+    for (const other of [orderBody(3), orderBody(2, "bob"), orderBody(2, "ann", 2)]) {
       assert.equal((await post("/orders", "a", other)).status, 422);
     }
     assert.deepEqual([await taken(2), await taken(3)], [1, 0]);
   });
 
   test("listing a customer's orders returns only that customer's accepted orders, newest first", async () => {
-    const older = await post("/orders", "c", order(4, "cy"));
-    await post("/orders", "d", order(4, "di"));
-    await post("/orders", "e", order(4, "cy", unitsPerItem));
-    const newer = await post("/orders", "f", order(shopItemCount, "cy"));
-    assert.deepEqual(await get("/orders?customer=cy"), [dataOf(newer), dataOf(older)]);
+    const older = await post("/orders", "c", orderBody(4, "cy"));
+    await post("/orders", "d", orderBody(4, "di"));
+    await post("/orders", "e", orderBody(4, "cy", unitsPerItem));
+    const newer = await post("/orders", "f", orderBody(shopItemCount, "cy"));
+    assert.deepEqual(await get("/orders?customer=cy"), [parseAnswerData(newer), parseAnswerData(older)]);
   });
 
   test("two runs of the load generator never repeat an idempotency key", { skip: !hasWrk() }, async () => {
     const newest = async (): Promise<number> =>
-      Number(dataOf(await post("/orders", randomUUID(), order(5))).number);
+      Number(parseAnswerData(await post("/orders", randomUUID(), orderBody(5))).number);
     const first = await newest();
-    const loads = await Promise.all([1, 2].map(() => shopOrders(2)(server(), 1)));
+    const loads = await Promise.all([1, 2].map(() => shopOrderLoad(2)(server(), 1)));
     assert.deepEqual(
       loads.map(({ errors }) => errors),
       [0, 0],
@@ -102,10 +105,10 @@ function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>):
   });
 }
 
-describe("the SQLite baseline", () => testKeyedOrders(peer("sqlite", ["--tuned"])));
+describe("the SQLite baseline", () => testKeyedOrders(setUpPeerServer("sqlite", ["--tuned"])));
 
 describe("the PostgreSQL baseline with a synchronous standby", { skip: !hasPostgres }, () => {
-  const postgres = peer("postgres", ["--standby", "--secret", secret]);
+  const postgres = setUpPeerServer("postgres", ["--standby", "--secret", secret]);
   const { server, post, taken } = postgres;
   const hold = (id: number, expiresIn = 600, quantity = 1): object => ({
     lines: [{ id, quantity }],
@@ -115,14 +118,20 @@ describe("the PostgreSQL baseline with a synchronous standby", { skip: !hasPostg
 
   test("a repeated hold request creates only one hold, which only the shop's API key can confirm, and only once", async () => {
     const [ann, bob] = [await tokenOf("ann"), await tokenOf("bob")];
-    const held = dataOf(await repeated(() => post("/holds", "g", hold(6), ann)));
+    const held = parseAnswerData(await assertExecutedOnce(() => post("/holds", "g", hold(6), ann)));
     assert.equal(held.customer, "ann");
     assert.equal((await post("/holds", "g", hold(7), ann)).status, 422);
-    assert.equal(dataOf(await post("/holds", "g", hold(6), bob)).customer, "bob");
-    assert.equal((await repeated(() => post("/holds", "h", hold(6, 600, unitsPerItem), ann))).status, 409);
+    assert.equal(parseAnswerData(await post("/holds", "g", hold(6), bob)).customer, "bob");
+    assert.equal(
+      (await assertExecutedOnce(() => post("/holds", "h", hold(6, 600, unitsPerItem), ann))).status,
+      409,
+    );
     const confirm = `/holds/${String(held.id)}/confirm`;
     assert.equal((await post(confirm, "i", {}, ann)).status, 401);
-    assert.equal(dataOf(await repeated(() => post(confirm, "i", {}, secret))).customer, "ann");
+    assert.equal(
+      parseAnswerData(await assertExecutedOnce(() => post(confirm, "i", {}, secret))).customer,
+      "ann",
+    );
     assert.equal((await post(confirm, "j", {}, secret)).status, 409);
     assert.equal(await taken(6), 2);
   });
@@ -130,15 +139,15 @@ describe("the PostgreSQL baseline with a synchronous standby", { skip: !hasPostg
   test("a hold is refused if the token is missing, expired or signed with another secret", async () => {
     const tokens = [
       "",
-      buyerToken(secret, "ann", Date.now()),
-      buyerToken("bzk_1_other", "ann", Date.now() + 60_000),
+      createBuyerToken(secret, "ann", Date.now()),
+      createBuyerToken("bzk_1_other", "ann", Date.now() + 60_000),
     ];
     for (const token of tokens) assert.equal((await post("/holds", "k", hold(8), token)).status, 401);
     assert.equal(await taken(8), 0);
   });
 
   test("an expired hold returns its units, and cannot be confirmed", async () => {
-    const { id } = dataOf(await post("/holds", "l", hold(9, 1), await tokenOf("ann")));
+    const { id } = parseAnswerData(await post("/holds", "l", hold(9, 1), await tokenOf("ann")));
     await eventually("the hold to expire", async () => (await taken(9)) === 0);
     assert.equal((await post(`/holds/${String(id)}/confirm`, "m", {}, secret)).status, 409);
   });
@@ -146,7 +155,7 @@ describe("the PostgreSQL baseline with a synchronous standby", { skip: !hasPostg
   test("an order is not answered while the standby is paused", async () => {
     const standby = (await server().parts()).get("standby") ?? [];
     for (const pid of standby) process.kill(pid, "SIGSTOP");
-    const answer = post("/orders", "n", order(10));
+    const answer = post("/orders", "n", orderBody(10));
     try {
       assert.equal(await Promise.race([answer, sleep(300, "waiting")]), "waiting");
     } finally {
@@ -156,7 +165,7 @@ describe("the PostgreSQL baseline with a synchronous standby", { skip: !hasPostg
   });
 
   test("the hold workload counts each confirmation as one operation", { skip: !hasWrk() }, async () => {
-    const { operations, errors } = await hotItemHolds(2)({ ...server(), secret }, 1);
+    const { operations, errors } = await hotItemHoldLoad(2)({ ...server(), secret }, 1);
     assert.equal(errors, 0);
     assert(operations > 0 && operations <= (await taken(1)));
   });

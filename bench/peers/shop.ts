@@ -5,19 +5,19 @@
  */
 import { randomUUID } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { buyerOf, isSameSecret } from "../../lab/harness/buyer-token.ts";
+import { isSameSecret, verifyBuyerToken } from "../../lab/harness/buyer-token.ts";
 import type { StartedMessage } from "../servers.ts";
 import { shopOrigin } from "../workload.ts";
 import { options } from "./options.ts";
 
 /** An order line: a quantity of one item. The benchmark needs no other fields. */
-export interface Line {
+export interface OrderLine {
   readonly id: number;
   readonly quantity: number;
 }
 
 /** A request for an order or a hold, with the idempotency key that makes it safe to repeat. */
-export interface KeyedRequest extends Line {
+export interface KeyedRequest extends OrderLine {
   readonly key: string;
   readonly customer: string | null;
 }
@@ -26,41 +26,41 @@ export interface KeyedRequest extends Line {
  * The result of a request with an idempotency key. `json` is the answer, or `undefined` for a refusal. `reused` means
  * that the idempotency key was already used for a different request.
  */
-export type Outcome =
+export type KeyedOutcome =
   | { readonly kind: "new" | "replayed"; readonly json: string | undefined }
   | { readonly kind: "reused" };
 
 export interface KeyedOrders {
   /** Places an order. Resolves when the order or its refusal is on disk, together with the idempotency key. */
-  order(request: KeyedRequest): Promise<Outcome>;
+  order(request: KeyedRequest): Promise<KeyedOutcome>;
   /** Returns the customer's newest orders as JSON texts, using an index. */
   ofCustomer(customer: string): Promise<readonly string[]>;
 }
 
-export interface Holds {
+export interface HoldOperations {
   /** Places a hold. Idempotency keys are scoped by customer. The units return to the stock after `seconds`. */
-  hold(request: KeyedRequest, seconds: number): Promise<Outcome>;
+  hold(request: KeyedRequest, seconds: number): Promise<KeyedOutcome>;
   /** Turns an active hold into an order. */
-  confirm(id: string, key: string): Promise<Outcome>;
+  confirm(id: string, key: string): Promise<KeyedOutcome>;
 }
 
 /**
  * The operations that a baseline database must implement. Each returns JSON text, or `undefined` if stock is
  * insufficient or the item or order does not exist.
  */
-export interface Shop {
+export interface ShopBackend {
   /** Resolves when the order is on disk. */
-  order(line: Line): Promise<string | undefined>;
+  order(line: OrderLine): Promise<string | undefined>;
   /** Places a batch of orders, each of which can succeed or fail on its own. Resolves when all are on disk. */
-  orders(lines: readonly Line[]): Promise<readonly (string | undefined)[]>;
+  orders(lines: readonly OrderLine[]): Promise<readonly (string | undefined)[]>;
   item(id: number): Promise<string | undefined>;
   orderNumber(number: number): Promise<string | undefined>;
   readonly keyed?: KeyedOrders;
-  readonly holds?: Holds;
+  readonly holds?: HoldOperations;
   close(): Promise<void>;
 }
 
-export interface Stock {
+export interface StockItem {
   readonly id: number;
   readonly name: string;
   readonly priceMinor: number;
@@ -68,7 +68,7 @@ export interface Stock {
 }
 
 /** Returns the items with which a baseline database is filled at startup. */
-export function stocks(): readonly Stock[] {
+export function initialItems(): readonly StockItem[] {
   const quantity = Number(options.units);
   return Array.from({ length: Number(options.items) }, (_, i) => {
     return { id: i + 1, name: `item ${i + 1}`, priceMinor: 100 + i, quantity };
@@ -78,7 +78,7 @@ export function stocks(): readonly Stock[] {
 /** Formats an order as JSON for the baseline server's reply. */
 export function orderJson(
   number: number,
-  line: Line,
+  line: OrderLine,
   name: string,
   priceMinor: number,
   at: string,
@@ -100,9 +100,9 @@ export const isSameRequest = (a: Omit<KeyedRequest, "key">, b: KeyedRequest): bo
 
 class BadRequest extends Error {}
 
-function lineOf(order: unknown): Line {
+function parseOrderLine(order: unknown): OrderLine {
   const { lines, type = "buy" } = (order ?? {}) as {
-    readonly lines?: readonly Partial<Line>[];
+    readonly lines?: readonly Partial<OrderLine>[];
     readonly type?: string;
   };
   const { id, quantity } = lines?.[0] ?? {};
@@ -118,7 +118,7 @@ function lineOf(order: unknown): Line {
   return { id: Number(id), quantity: Number(quantity) };
 }
 
-function answer(response: ServerResponse, status: number, body: string): void {
+function sendJson(response: ServerResponse, status: number, body: string): void {
   response.writeHead(status, {
     "content-type": "application/json; charset=utf-8",
     "content-length": Buffer.byteLength(body),
@@ -126,18 +126,19 @@ function answer(response: ServerResponse, status: number, body: string): void {
   response.end(body);
 }
 
-const refusal = '{"error":{"reason":"insufficient-stock"}}';
+const insufficientStockJson = '{"error":{"reason":"insufficient-stock"}}';
 
-function answerOutcome(response: ServerResponse, outcome: Outcome, refused = refusal): void {
+function sendOutcome(response: ServerResponse, outcome: KeyedOutcome, refused = insufficientStockJson): void {
   if (outcome.kind === "reused")
-    return answer(response, 422, '{"error":{"reason":"idempotency-key-reused"}}');
+    return sendJson(response, 422, '{"error":{"reason":"idempotency-key-reused"}}');
   if (outcome.kind === "replayed") response.setHeader("idempotent-replayed", "true");
-  return answer(response, outcome.json ? 200 : 409, outcome.json ? `{"data":${outcome.json}}` : refused);
+  return sendJson(response, outcome.json ? 200 : 409, outcome.json ? `{"data":${outcome.json}}` : refused);
 }
 
-const keyOf = ({ headers }: IncomingMessage): string => String(headers["idempotency-key"] ?? randomUUID());
+const readIdempotencyKey = ({ headers }: IncomingMessage): string =>
+  String(headers["idempotency-key"] ?? randomUUID());
 
-async function bodyOf(request: IncomingMessage): Promise<unknown> {
+async function readJsonBody(request: IncomingMessage): Promise<unknown> {
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
   const chunks: Buffer[] = [];
   request.on("data", (chunk: Buffer) => chunks.push(chunk));
@@ -152,23 +153,30 @@ async function bodyOf(request: IncomingMessage): Promise<unknown> {
   return await promise;
 }
 
-async function handleOrder(shop: Shop, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const body = await bodyOf(request);
-  const { id, quantity } = lineOf(body);
+async function handleOrder(
+  shop: ShopBackend,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const body = await readJsonBody(request);
+  const { id, quantity } = parseOrderLine(body);
   const { customer = null } = body as { readonly customer?: unknown };
   if (customer === null && request.headers["idempotency-key"] === undefined) {
-    return answerOutcome(response, { kind: "new", json: await shop.order({ id, quantity }) });
+    return sendOutcome(response, { kind: "new", json: await shop.order({ id, quantity }) });
   }
   if (shop.keyed === undefined) throw new BadRequest("this peer stores neither keys nor customers");
   if (customer !== null && typeof customer !== "string") throw new BadRequest("customer must be a string");
-  return answerOutcome(response, await shop.keyed.order({ id, quantity, customer, key: keyOf(request) }));
+  return sendOutcome(
+    response,
+    await shop.keyed.order({ id, quantity, customer, key: readIdempotencyKey(request) }),
+  );
 }
 
 const holdSecondsMax = 900;
 
 /** Handles the hold routes. Placing a hold requires a buyer's token, and confirming it requires the shop's API key. */
 async function handleHold(
-  { holds }: Shop,
+  { holds }: ShopBackend,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -177,42 +185,46 @@ async function handleHold(
   const { origin, authorization = "" } = request.headers;
   if (origin === shopOrigin) response.setHeader("access-control-allow-origin", origin);
   const credentials = authorization.slice("Bearer ".length);
-  const body = await bodyOf(request);
+  const body = await readJsonBody(request);
   const [, confirmed] = /^\/holds\/(\w+)\/confirm$/.exec(request.url ?? "") ?? [];
   if (confirmed !== undefined && isSameSecret(credentials, secret)) {
-    const outcome = await holds.confirm(confirmed, keyOf(request));
-    return answerOutcome(response, outcome, '{"error":{"reason":"hold-not-active"}}');
+    const outcome = await holds.confirm(confirmed, readIdempotencyKey(request));
+    return sendOutcome(response, outcome, '{"error":{"reason":"hold-not-active"}}');
   }
-  const customer = request.url === "/holds" ? buyerOf(credentials, secret, Date.now()) : undefined;
-  if (customer === undefined) return answer(response, 401, '{"error":{"reason":"invalid-token"}}');
-  const { id, quantity } = lineOf(body);
+  const customer = request.url === "/holds" ? verifyBuyerToken(credentials, secret, Date.now()) : undefined;
+  if (customer === undefined) return sendJson(response, 401, '{"error":{"reason":"invalid-token"}}');
+  const { id, quantity } = parseOrderLine(body);
   const { expiresIn } = body as { readonly expiresIn?: unknown };
   if (typeof expiresIn !== "number" || expiresIn < 1 || expiresIn > holdSecondsMax) {
     throw new BadRequest(`expiresIn must be from 1 to ${holdSecondsMax} seconds`);
   }
-  return answerOutcome(
+  return sendOutcome(
     response,
-    await holds.hold({ id, quantity, customer, key: keyOf(request) }, expiresIn),
+    await holds.hold({ id, quantity, customer, key: readIdempotencyKey(request) }, expiresIn),
   );
 }
 
-async function handle(shop: Shop, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function routeRequest(
+  shop: ShopBackend,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const { method, url = "" } = request;
   if (method === "POST" && url === "/orders") return await handleOrder(shop, request, response);
   if (method === "POST" && url.startsWith("/holds")) return await handleHold(shop, request, response);
   if (method === "POST" && url === "/orders/batch") {
-    const { orders } = (await bodyOf(request)) as { readonly orders: readonly unknown[] };
-    const placed = await shop.orders(orders.map(lineOf));
-    const replies = placed.map((order) => (order ? `{"data":${order}}` : refusal));
-    return answer(response, 200, `{"data":[${replies.join(",")}]}`);
+    const { orders } = (await readJsonBody(request)) as { readonly orders: readonly unknown[] };
+    const placed = await shop.orders(orders.map(parseOrderLine));
+    const replies = placed.map((order) => (order ? `{"data":${order}}` : insufficientStockJson));
+    return sendJson(response, 200, `{"data":[${replies.join(",")}]}`);
   }
   if (url.startsWith("/orders?") && shop.keyed !== undefined) {
     const customer = new URLSearchParams(url.slice("/orders".length)).get("customer") ?? "";
-    return answer(response, 200, `{"data":[${(await shop.keyed.ofCustomer(customer)).join(",")}]}`);
+    return sendJson(response, 200, `{"data":[${(await shop.keyed.ofCustomer(customer)).join(",")}]}`);
   }
   const [, kind, id] = url.split("/");
   const found = kind === "stocks" ? await shop.item(Number(id)) : await shop.orderNumber(Number(id));
-  return answer(
+  return sendJson(
     response,
     found ? 200 : 404,
     found ? `{"data":${found}}` : '{"error":{"reason":"not-found"}}',
@@ -220,13 +232,13 @@ async function handle(shop: Shop, request: IncomingMessage, response: ServerResp
 }
 
 /** Serves the shop over HTTP. `pids` lists the database's processes, so that the benchmark can measure them too. */
-export function serve(shop: Shop, pids: StartedMessage["pids"] = {}): void {
+export function serveShop(shop: ShopBackend, pids: StartedMessage["pids"] = {}): void {
   // The parent process exited while this one was starting. On exit, `TemporaryDirectory` stops the database server.
   if (!process.connected) process.exit();
   const server = createServer((request, response) => {
-    handle(shop, request, response).catch((error: unknown) => {
+    routeRequest(shop, request, response).catch((error: unknown) => {
       const message = error instanceof Error ? error.message : "failed";
-      answer(response, error instanceof BadRequest ? 400 : 500, JSON.stringify({ error: { message } }));
+      sendJson(response, error instanceof BadRequest ? 400 : 500, JSON.stringify({ error: { message } }));
     });
   });
   server.listen(0, "127.0.0.1", () => {

@@ -9,17 +9,17 @@ import Database from "better-sqlite3";
 import { TemporaryDirectory } from "../temporary-directory.ts";
 import { options } from "./options.ts";
 import {
+  initialItems,
   isSameRequest,
+  type KeyedOutcome,
   type KeyedRequest,
-  type Line,
-  type Outcome,
+  type OrderLine,
   orderJson,
-  type Stock,
-  serve,
-  stocks,
+  type StockItem,
+  serveShop,
 } from "./shop.ts";
 
-interface OrderRow extends Line {
+interface OrderRow extends OrderLine {
   readonly number: number;
   readonly name: string | null;
   readonly price: number;
@@ -46,52 +46,54 @@ database.exec(`
   CREATE INDEX orders_by_customer ON orders (customer) WHERE customer IS NOT NULL`);
 const insertItem = database.prepare("INSERT INTO items VALUES (:id, :name, :priceMinor, :quantity)");
 database.transaction(() => {
-  for (const stock of stocks()) insertItem.run(stock);
+  for (const stock of initialItems()) insertItem.run(stock);
 })();
 
-const takeStock = database.prepare<[number, number, number], Pick<Stock, "name" | "priceMinor">>(
+const takeStock = database.prepare<[number, number, number], Pick<StockItem, "name" | "priceMinor">>(
   "UPDATE items SET quantity = quantity - ? WHERE id = ? AND quantity >= ? RETURNING name, priceMinor",
 );
 const insertOrder = database.prepare<[number, string, number, number, string]>(
   "INSERT INTO orders (item, name, quantity, price, at) VALUES (?, ?, ?, ?, ?)",
 );
-const insertKeyed = database.prepare<[number, string | null, number, number, string, string | null, string]>(
-  "INSERT INTO orders (item, name, quantity, price, at, customer, key) VALUES (?, ?, ?, ?, ?, ?, ?)",
-);
-const findItem = database.prepare<[number], Stock>("SELECT * FROM items WHERE id = ?");
-const selectOrders = "SELECT number, item AS id, name, quantity, price, at, customer FROM orders";
-const findOrder = database.prepare<[number], OrderRow>(`${selectOrders} WHERE number = ?`);
-const findKey = database.prepare<[string], OrderRow>(`${selectOrders} WHERE key = ?`);
-const findCustomer = database.prepare<[string], OrderRow>(
-  `${selectOrders} INDEXED BY orders_by_customer WHERE customer = ? AND name IS NOT NULL ORDER BY number DESC LIMIT 100`,
+const insertKeyedOrder = database.prepare<
+  [number, string | null, number, number, string, string | null, string]
+>("INSERT INTO orders (item, name, quantity, price, at, customer, key) VALUES (?, ?, ?, ?, ?, ?, ?)");
+const findItem = database.prepare<[number], StockItem>("SELECT * FROM items WHERE id = ?");
+const selectOrdersSql = "SELECT number, item AS id, name, quantity, price, at, customer FROM orders";
+const findOrder = database.prepare<[number], OrderRow>(`${selectOrdersSql} WHERE number = ?`);
+const findOrderByKey = database.prepare<[string], OrderRow>(`${selectOrdersSql} WHERE key = ?`);
+const findOrdersOfCustomer = database.prepare<[string], OrderRow>(
+  `${selectOrdersSql} INDEXED BY orders_by_customer WHERE customer = ? AND name IS NOT NULL ORDER BY number DESC LIMIT 100`,
 );
 
-const jsonOf = (row: OrderRow): string | undefined =>
+const rowToOrderJson = (row: OrderRow): string | undefined =>
   row.name === null ? undefined : orderJson(row.number, row, row.name, row.price, row.at, row.customer);
 
-function place(line: Line, at: string): string | undefined {
+function placeOrder(line: OrderLine, at: string): string | undefined {
   const item = takeStock.get(line.quantity, line.id, line.quantity);
   if (item === undefined) return undefined;
   const { lastInsertRowid } = insertOrder.run(line.id, item.name, line.quantity, item.priceMinor, at);
   return orderJson(Number(lastInsertRowid), line, item.name, item.priceMinor, at);
 }
 
-function placeOnce(request: KeyedRequest, at: string): Outcome {
+function placeKeyedOrder(request: KeyedRequest, at: string): KeyedOutcome {
   const { id, quantity, customer, key } = request;
-  const first = findKey.get(key);
+  const first = findOrderByKey.get(key);
   if (first !== undefined) {
-    return isSameRequest(first, request) ? { kind: "replayed", json: jsonOf(first) } : { kind: "reused" };
+    return isSameRequest(first, request)
+      ? { kind: "replayed", json: rowToOrderJson(first) }
+      : { kind: "reused" };
   }
   const { name = null, priceMinor: price = 0 } = takeStock.get(quantity, id, quantity) ?? {};
-  const number = Number(insertKeyed.run(id, name, quantity, price, at, customer, key).lastInsertRowid);
-  return { kind: "new", json: jsonOf({ number, id, name, quantity, price, at, customer }) };
+  const number = Number(insertKeyedOrder.run(id, name, quantity, price, at, customer, key).lastInsertRowid);
+  return { kind: "new", json: rowToOrderJson({ number, id, name, quantity, price, at, customer }) };
 }
 
-type Decide<Request, Reply> = (request: Request, at: string) => Reply;
+type RequestHandler<Request, Reply> = (request: Request, at: string) => Reply;
 
 /** Returns a function that runs `decide` for each of a list of requests, all in one transaction. */
 function inOneTransaction<Request, Reply>(
-  decide: Decide<Request, Reply>,
+  decide: RequestHandler<Request, Reply>,
 ): (requests: readonly Request[]) => Reply[] {
   return database.transaction((requests: readonly Request[]) => {
     const at = new Date().toISOString();
@@ -101,7 +103,7 @@ function inOneTransaction<Request, Reply>(
 
 /** Wraps `decide` so that all requests from one turn of the event loop are committed in one transaction. */
 function withGroupCommit<Request, Reply>(
-  decide: Decide<Request, Reply>,
+  decide: RequestHandler<Request, Reply>,
 ): (request: Request) => Promise<Reply> {
   const decideAll = inOneTransaction(decide);
   const waiting: { request: Request; resolve: (reply: Reply) => void; reject: (error: unknown) => void }[] =
@@ -121,22 +123,23 @@ function withGroupCommit<Request, Reply>(
     });
 }
 
-const placeAll = inOneTransaction(place);
+const placeOrderBatch = inOneTransaction(placeOrder);
 
-serve({
-  order: withGroupCommit(place),
+serveShop({
+  order: withGroupCommit(placeOrder),
   keyed: {
-    order: withGroupCommit(placeOnce),
-    ofCustomer: async (customer) => findCustomer.all(customer).flatMap((row) => jsonOf(row) ?? []),
+    order: withGroupCommit(placeKeyedOrder),
+    ofCustomer: async (customer) =>
+      findOrdersOfCustomer.all(customer).flatMap((row) => rowToOrderJson(row) ?? []),
   },
-  orders: async (lines) => placeAll(lines),
+  orders: async (lines) => placeOrderBatch(lines),
   item: async (id) => {
     const item = findItem.get(id);
     return item && JSON.stringify(item);
   },
   orderNumber: async (number) => {
     const row = findOrder.get(number);
-    return row && jsonOf(row);
+    return row && rowToOrderJson(row);
   },
   close: async () => {
     database.close();

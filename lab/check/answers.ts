@@ -3,38 +3,38 @@
  * quantity limits, and a refusal must have a valid reason.
  */
 import {
-  insufficientStock,
+  availableUnitsDelta,
+  insufficientStockReason,
   isWrite,
-  type MarketRules,
+  type MarketLimits,
   type Operation,
   type OrderedLine,
-  priceChanged,
-  quantityExceeded,
-  sharesOf,
-  unitsOf,
+  priceChangedReason,
+  quantityExceededReason,
+  splitIntoItemShares,
 } from "./history.ts";
-import type { Findings } from "./verdict.ts";
+import type { ViolationCollector } from "./verdict.ts";
 
-export function checkAnswer(operation: Operation, rules: MarketRules, findings: Findings): void {
+export function checkAnswer(operation: Operation, rules: MarketLimits, findings: ViolationCollector): void {
   if (operation.status === 200) checkTrade(operation, rules, findings);
   else if (operation.status === 409 && isWrite(operation)) checkRefusal(operation, rules, findings);
 }
 
 /** The change in the item's stock that a refused request would have caused: negative if it would have removed units. */
-export function refusedUnits(operation: Operation): number {
-  const [share] = sharesOf(operation);
-  return share === undefined ? 0 : unitsOf(operation, share);
+export function refusedStockDelta(operation: Operation): number {
+  const [share] = splitIntoItemShares(operation);
+  return share === undefined ? 0 : availableUnitsDelta(operation, share);
 }
 
 /** Whether an order was refused because of the maximum units per order, and not because of the stock. */
-export function isRefusedForItsSize(operation: Operation, { maxPerOrder }: MarketRules): boolean {
+export function isRefusedByMaxPerOrder(operation: Operation, { maxPerOrder }: MarketLimits): boolean {
   const { op, reason, value } = operation;
   return (
     maxPerOrder !== undefined &&
     (op === "order" || op === "hold") &&
-    reason === quantityExceeded &&
+    reason === quantityExceededReason &&
     value?.quantity === maxPerOrder &&
-    Math.abs(refusedUnits(operation)) > maxPerOrder
+    Math.abs(refusedStockDelta(operation)) > maxPerOrder
   );
 }
 
@@ -48,7 +48,7 @@ function violatesPriceLimit(
   return side === "sell" ? priceMinor < limitMinor : priceMinor > limitMinor;
 }
 
-function checkTrade(operation: Operation, { maxPerOrder }: MarketRules, findings: Findings): void {
+function checkTrade(operation: Operation, { maxPerOrder }: MarketLimits, findings: ViolationCollector): void {
   const { op, side, number, lines = [] } = operation;
   const which = number === undefined ? "a hold" : `order ${number}`;
   const prices = new Map<string, number>();
@@ -66,18 +66,18 @@ function checkTrade(operation: Operation, { maxPerOrder }: MarketRules, findings
     findings.add("value", `${which} has two prices of ${item}: ${other} and ${priceMinor}`, [operation]);
   }
   if ((op !== "order" && op !== "hold") || maxPerOrder === undefined) return;
-  for (const { item, quantity = 0 } of sharesOf(operation)) {
+  for (const { item, quantity = 0 } of splitIntoItemShares(operation)) {
     if (quantity <= maxPerOrder) continue;
     const message = `${which} trades ${quantity} of ${item}, and ${maxPerOrder} are the most`;
     findings.add("quantity-limit", message, [operation]);
   }
 }
 
-function checkRefusal(operation: Operation, rules: MarketRules, findings: Findings): void {
+function checkRefusal(operation: Operation, rules: MarketLimits, findings: ViolationCollector): void {
   const { op, reason, item, side, lines, value = {} } = operation;
   const { quantity: available, priceMinor } = value;
-  const units = refusedUnits(operation);
-  if (reason === insufficientStock) {
+  const units = refusedStockDelta(operation);
+  if (reason === insufficientStockReason) {
     const isTaken = available !== undefined && available >= -units;
     if (units < 0 && !isTaken) return;
     const message =
@@ -85,12 +85,12 @@ function checkRefusal(operation: Operation, rules: MarketRules, findings: Findin
         ? `${-units} units were refused although ${available} were available`
         : "a request that takes no stock was refused for insufficient stock";
     findings.add("refused-in-stock", message, [operation]);
-  } else if (reason === priceChanged && lines !== undefined && priceMinor !== undefined) {
+  } else if (reason === priceChangedReason && lines !== undefined && priceMinor !== undefined) {
     if (lines.some((line) => line.item === item && violatesPriceLimit(side, priceMinor, line))) return;
     const message = `${item} at ${priceMinor} was refused for its price, which is within the order's limits`;
     findings.add("price-limit", message, [operation]);
-  } else if (reason === quantityExceeded && rules.maxQuantity !== undefined) {
-    if (isRefusedForItsSize(operation, rules)) return;
+  } else if (reason === quantityExceededReason && rules.maxQuantity !== undefined) {
+    if (isRefusedByMaxPerOrder(operation, rules)) return;
     let message: string;
     if (op === "cancel" && rules.cancellationsNeedRoom !== true)
       message = "a cancellation was refused because of the maximum quantity";

@@ -32,7 +32,7 @@ export function isLinearizableByBruteForce(header: HistoryHeader, operations: re
       open.every((other) => other === one || !((other.end ?? Number.POSITIVE_INFINITY) < one.start));
     for (const one of open) {
       if (!next(one)) continue;
-      const after = exact ? stepExact(state, one) : stepInexact(state, one);
+      const after = exact ? stepWithKnownStock(state, one) : stepWithUnknownStock(state, one);
       if (
         after !== undefined &&
         from(
@@ -45,7 +45,7 @@ export function isLinearizableByBruteForce(header: HistoryHeader, operations: re
     }
     for (const one of exact ? possible : []) {
       if (!next(one)) continue;
-      const after = stepExact(state, { ...one, status: 200 });
+      const after = stepWithKnownStock(state, { ...one, status: 200 });
       if (
         after !== undefined &&
         from(
@@ -61,7 +61,7 @@ export function isLinearizableByBruteForce(header: HistoryHeader, operations: re
   return from(first, told, unknown);
 }
 
-function stepExact(state: State, operation: Operation): State | undefined {
+function stepWithKnownStock(state: State, operation: Operation): State | undefined {
   const { op, side, quantity = 0, status, number, value } = operation;
   const { quantity: left, volume } = state;
   switch (op) {
@@ -98,7 +98,7 @@ function matchesState(state: State, { value = {} }: Operation): boolean {
   );
 }
 
-function stepInexact(state: State, operation: Operation): State | undefined {
+function stepWithUnknownStock(state: State, operation: Operation): State | undefined {
   const { op, side, quantity = 0, status, number, value } = operation;
   switch (op) {
     case "order":

@@ -10,28 +10,28 @@
 import { checkAnswer } from "./answers.ts";
 import { inferByFeatures } from "./feature-models.ts";
 import type { Recording } from "./history.ts";
-import { checkNumbers } from "./numbers.ts";
+import { checkOrderNumbers } from "./numbers.ts";
 import { replayObject } from "./object-replay.ts";
 import { checkRealTime } from "./real-time.ts";
-import { readRequests } from "./requests.ts";
-import { checkValues } from "./values.ts";
-import { countOf, Findings, type Verdict } from "./verdict.ts";
+import { mergeRequests } from "./requests.ts";
+import { checkItemValues } from "./values.ts";
+import { countOperations, type Verdict, ViolationCollector } from "./verdict.ts";
 
 export function checkByPosition(history: Recording): Verdict {
-  const findings = new Findings();
-  const requests = readRequests(history);
+  const findings = new ViolationCollector();
+  const requests = mergeRequests(history);
   for (const { rule, message, operations } of requests.contradictions)
     findings.add(rule, message, operations);
   const { unrequested, contradictions, objects } = inferByFeatures(history, requests);
   for (const { rule, message, operations } of contradictions) findings.add(rule, message, operations);
   for (const operation of history.operations) checkAnswer(operation, history.header.rules ?? {}, findings);
-  checkNumbers(history, requests, findings);
+  checkOrderNumbers(history, requests, findings);
   const writes = unrequested.length === 0 ? requests.writes : [...requests.writes, ...unrequested];
   const allWrites = { ...requests, writes };
   const floors = checkRealTime(history, allWrites, findings);
-  checkValues(history, allWrites, floors, findings);
+  checkItemValues(history, allWrites, floors, findings);
   for (const object of objects) replayObject(object, history.operations, requests, findings);
-  const counts = countOf(history);
+  const counts = countOperations(history);
   if (findings.total === 0) return { kind: "ok", ...counts };
   return { kind: "illegal", violations: findings.violations, violationsTotal: findings.total, ...counts };
 }

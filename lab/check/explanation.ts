@@ -7,13 +7,13 @@ import type { ItemState } from "./item-model.ts";
 import type { Contradiction } from "./linearizable.ts";
 import { plural } from "./plural.ts";
 import type { DeadEnd } from "./search.ts";
-import { describeOperation, timeline } from "./timeline.ts";
+import { describeOperation, drawTimeline } from "./timeline.ts";
 
 /** The maximum number of pending operations that are listed. */
-const pendingListedMax = 6;
+const maxListedPendingOperations = 6;
 
-export function explain(history: Recording, { violation, deadEnd }: Contradiction): string {
-  const picture = timeline(history, violation.operations);
+export function explainContradiction(history: Recording, { violation, deadEnd }: Contradiction): string {
+  const picture = drawTimeline(history, violation.operations);
   return deadEnd === undefined ? picture : `${describeDeadEnd(deadEnd)}\n\n${picture}`;
 }
 
@@ -31,7 +31,7 @@ function describeDeadEnd({ placed, last, state, stuck, open }: DeadEnd): string 
     `  then, at ${describeState(state)}, this operation must follow, but cannot:`,
     `    ${describeOperation(stuck)}`,
     ...(open.length === 0 ? [] : ["  and none of these can come first:"]),
-    ...open.slice(0, pendingListedMax).map((operation) => `    ${describeOperation(operation)}`),
+    ...open.slice(0, maxListedPendingOperations).map((operation) => `    ${describeOperation(operation)}`),
   ].join("\n");
 }
 

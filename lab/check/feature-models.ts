@@ -1,12 +1,12 @@
 /** Applies the models of all features to a history. */
-import { loadParts } from "../feature-parts.ts";
-import type { FeatureModel, Inferences } from "./feature-model.ts";
+import { loadFeatureParts } from "../feature-parts.ts";
+import type { FeatureInferences, FeatureModel } from "./feature-model.ts";
 import type { Recording } from "./history.ts";
-import type { Requests } from "./requests.ts";
+import type { MergedRequests } from "./requests.ts";
 
-const models = await loadParts<FeatureModel>("model.ts");
+const models = await loadFeatureParts<FeatureModel>("model.ts");
 
-export function inferByFeatures(history: Recording, requests: Requests): Inferences {
+export function inferByFeatures(history: Recording, requests: MergedRequests): FeatureInferences {
   const all = models.map((model) => model(history, requests));
   return {
     unrequested: all.flatMap((each) => each.unrequested ?? []),

@@ -13,30 +13,30 @@ import type { Operation, Recording } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
 import { formatVerdict, verifyHistory } from "./main.ts";
 import { minimizeViolation } from "./minimize.ts";
-import { parseLine } from "./parse-line.ts";
-import { type Rule, rules } from "./verdict.ts";
+import { parseHistoryLine } from "./parse-line.ts";
+import { type CheckerRule, checkerRules } from "./verdict.ts";
 
-const folder = join(import.meta.dirname, "../../test/histories");
+const fixturesFolder = join(import.meta.dirname, "../../test/histories");
 
-interface Kept {
+interface HistoryFixture {
   readonly name: string;
   readonly about: string;
   readonly rejectedBy: readonly string[];
   readonly history: Recording;
 }
 
-function kept(kind: "bad" | "good"): Kept[] {
-  return readdirSync(join(folder, kind)).map((file) => {
-    const lines = readFileSync(join(folder, kind, file), "utf8")
+function readFixtures(kind: "bad" | "good"): HistoryFixture[] {
+  return readdirSync(join(fixturesFolder, kind)).map((file) => {
+    const lines = readFileSync(join(fixturesFolder, kind, file), "utf8")
       .trimEnd()
       .split("\n");
     const [first = "", ...rest] = lines;
     // The parser ignores unknown header fields, so the header can also carry a description and the expected verdict.
     const { about, rejectedBy = [] } = JSON.parse(first) as { about: string; rejectedBy?: string[] };
-    const header = parseLine(first);
+    const header = parseHistoryLine(first);
     assert(header.kind === "header", `${file} has no header`);
     const operations = rest.map((line): Operation => {
-      const parsed = parseLine(line);
+      const parsed = parseHistoryLine(line);
       assert(parsed.kind === "operation", `${file}: ${parsed.kind === "bad" ? parsed.reason : line}`);
       return parsed.operation;
     });
@@ -53,17 +53,17 @@ function rejectedBy(history: Recording): string[] {
   return [...new Set<string>([...found, ...(search.kind === "illegal" ? ["linearizable"] : [])])].sort();
 }
 
-const bad = kept("bad");
-const good = kept("good");
+const badHistories = readFixtures("bad");
+const goodHistories = readFixtures("good");
 
-for (const { name, about, rejectedBy: expected, history } of bad) {
+for (const { name, about, rejectedBy: expected, history } of badHistories) {
   test(`the checkers reject the history ${name}`, () => {
     assert(about !== "" && expected.length > 0, "the header says why");
     assert.deepEqual(rejectedBy(history), [...expected].sort());
   });
 }
 
-for (const { name, about, history } of good) {
+for (const { name, about, history } of goodHistories) {
   test(`the checkers accept the history ${name}`, () => {
     assert(about !== "", "the header says what looks wrong");
     assert.deepEqual(rejectedBy(history), []);
@@ -71,19 +71,22 @@ for (const { name, about, history } of good) {
 }
 
 test("the fixtures include at least fifty illegal and fifty legal histories, and every checker rule rejects at least one", () => {
-  assert(bad.length >= 50 && good.length >= 50, `${bad.length} and ${good.length}`);
-  const named = new Set(bad.flatMap((one) => one.rejectedBy));
-  assert.deepEqual([...named].sort(), Object.keys(rules).sort());
+  assert(
+    badHistories.length >= 50 && goodHistories.length >= 50,
+    `${badHistories.length} and ${goodHistories.length}`,
+  );
+  const named = new Set(badHistories.flatMap((one) => one.rejectedBy));
+  assert.deepEqual([...named].sort(), Object.keys(checkerRules).sort());
 });
 
-const verify = ({ header, operations }: Recording) =>
+const verifyAndMinimize = ({ header, operations }: Recording) =>
   verifyHistory(Readable.from([header, ...operations].map((line) => `${JSON.stringify(line)}\n`)), {
     smallest: true,
   });
 
 test("after an illegal history is minimized, it still violates the same checker rule, and starts from a stock that was recorded", () => {
-  for (const { name, history, rejectedBy: broken } of bad) {
-    for (const rule of broken as readonly Rule[]) {
+  for (const { name, history, rejectedBy: broken } of badHistories) {
+    for (const rule of broken as readonly CheckerRule[]) {
       const small = minimizeViolation(history, { rule, message: "", operations: [] });
       assert(rejectedBy(small).includes(rule), `${name}: ${rule}`);
       assert(small.operations.length <= history.operations.length, name);
@@ -96,10 +99,10 @@ test("after an illegal history is minimized, it still violates the same checker 
 });
 
 test("the report on a minimized illegal history mentions every initial quantity, limit and refusal reason that the history contains", async () => {
-  for (const { name, history } of bad) {
-    const result = await verify(history);
+  for (const { name, history } of badHistories) {
+    const result = await verifyAndMinimize(history);
     assert(result.kind === "illegal" && result.smallest !== undefined, name);
-    assert.equal((await verify(result.smallest)).kind, "illegal", name);
+    assert.equal((await verifyAndMinimize(result.smallest)).kind, "illegal", name);
     const { header, operations } = result.smallest;
     const keys = operations.flatMap(({ key }) => key ?? []);
     const facts = [

@@ -59,7 +59,7 @@
  * the properties that hold regardless of other clients are checked. Unknown header fields are ignored.
  *
  * `"rules":{"maxQuantity":1000,"maxPerOrder":8,"cancellationsNeedRoom":true}` in the header gives the market's limits,
- * with the fields of `MarketRules`. An omitted limit is not checked. A `"restock"` field in "rules" describes automatic
+ * with the fields of `MarketLimits`. An omitted limit is not checked. A `"restock"` field in "rules" describes automatic
  * restocks (restocks.ts).
  *
  * A header with `"positions":false` says that the service reports no log positions (lab/course). Then no operation needs
@@ -142,7 +142,7 @@ export interface InitialItem {
 }
 
 /** Quantity limits that the market enforces in addition to its stock. The checkers skip a limit that is omitted. */
-export interface MarketRules {
+export interface MarketLimits {
   /** The maximum stock of an item. Sell orders and stock adjustments must not raise the stock above it. */
   readonly maxQuantity?: number;
   /** The most units of an item that one order may trade, over all its lines. */
@@ -158,7 +158,7 @@ export interface HistoryHeader {
   readonly complete: boolean;
   readonly initial?: readonly InitialItem[];
   readonly positions?: false;
-  readonly rules?: MarketRules;
+  readonly rules?: MarketLimits;
   readonly linked?: LinkedInitialState;
 }
 
@@ -169,16 +169,16 @@ export interface Recording {
 }
 
 /** The `reason` of a refusal for insufficient stock. */
-export const insufficientStock = "insufficient-stock";
+export const insufficientStockReason = "insufficient-stock";
 
 /** The `reason` of a refusal because of `MarketRules.maxQuantity` or `maxPerOrder`. */
-export const quantityExceeded = "max-quantity-exceeded";
+export const quantityExceededReason = "max-quantity-exceeded";
 
 /** The `reason` of a refusal because of a line's price limit. */
-export const priceChanged = "price-changed";
+export const priceChangedReason = "price-changed";
 
 /** The `reason` of a refusal because the order is cancelled already. */
-export const alreadyCancelled = "already-cancelled";
+export const alreadyCancelledReason = "already-cancelled";
 
 const writeKinds: ReadonlySet<OperationKind> = new Set<OperationKind>([
   "order",
@@ -200,13 +200,13 @@ export const placesOrder = ({ op }: Pick<Operation, "op">): boolean =>
   op === "order" || op === "confirm-hold";
 
 /** The operation's end time, or infinity if no answer was received. */
-export const endOf = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
+export const endTimeOf = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
 
 /** The operation's log position, or −1 if it is unknown. */
 export const positionOf = (operation: Operation | undefined): number => operation?.position ?? -1;
 
 /** Whether both values are present and differ. */
-export function differ<T>(a: T | null | undefined, b: T | null | undefined): boolean {
+export function arePresentAndDiffer<T>(a: T | null | undefined, b: T | null | undefined): boolean {
   return a !== undefined && a !== null && b !== undefined && b !== null && a !== b;
 }
 
@@ -221,7 +221,13 @@ export interface ItemShare {
  * Splits an operation into one `ItemShare` per item, ignoring the rows of a list. If a refusal names an item, only that
  * item is returned, because the refusal says nothing about the others.
  */
-export function sharesOf({ item, quantity, lines, value, reason }: Operation): readonly ItemShare[] {
+export function splitIntoItemShares({
+  item,
+  quantity,
+  lines,
+  value,
+  reason,
+}: Operation): readonly ItemShare[] {
   if (lines === undefined)
     return item === undefined ? [] : [{ item, quantity, priceMinor: value?.priceMinor }];
   const shares = new Map<string, ItemShare>();
@@ -236,7 +242,7 @@ export function sharesOf({ item, quantity, lines, value, reason }: Operation): r
 }
 
 /** The change in an item's available units that a write causes. It is negative if the write removes units. */
-export function unitsOf({ op, side, delta = 0 }: Operation, { quantity = 0 }: ItemShare): number {
+export function availableUnitsDelta({ op, side, delta = 0 }: Operation, { quantity = 0 }: ItemShare): number {
   switch (op) {
     case "change":
       return delta;
@@ -256,10 +262,12 @@ export function unitsOf({ op, side, delta = 0 }: Operation, { quantity = 0 }: It
 }
 
 /** The change in an item's total units, available and held, that a write causes. */
-export function existingUnitsOf(operation: Operation, share: ItemShare): number {
+export function totalUnitsDelta(operation: Operation, share: ItemShare): number {
   const { op } = operation;
   if (op === "confirm-hold") return -(share.quantity ?? 0);
-  return op === "hold" || op === "release-hold" || op === "expire-hold" ? 0 : unitsOf(operation, share);
+  return op === "hold" || op === "release-hold" || op === "expire-hold"
+    ? 0
+    : availableUnitsDelta(operation, share);
 }
 
 /**

@@ -5,21 +5,21 @@
 import {
   type InitialItem,
   type ItemShare,
-  insufficientStock,
+  insufficientStockReason,
   type Operation,
   placesOrder,
   positionOf,
-  priceChanged,
-  quantityExceeded,
+  priceChangedReason,
+  quantityExceededReason,
   type Recording,
-  sharesOf,
+  splitIntoItemShares,
   splitListRows,
 } from "./history.ts";
 import type { PositionLowerBounds } from "./real-time.ts";
-import { orderPosition, type Requests } from "./requests.ts";
+import { type MergedRequests, orderPosition } from "./requests.ts";
 
 /** What an order, cancellation or change did to one item, or may have done. */
-export interface Effect {
+export interface ItemEffect {
   readonly operation: Operation;
   readonly share: ItemShare;
   /** The log position of the effect. If the outcome is unknown, this is an exclusive lower bound. */
@@ -30,9 +30,9 @@ export interface Effect {
 export interface ItemHistory {
   readonly name: string;
   readonly initial: InitialItem | undefined;
-  readonly effects: Effect[];
+  readonly effects: ItemEffect[];
   /** Effects of writes with unknown outcome. */
-  readonly unknown: Effect[];
+  readonly unknown: ItemEffect[];
   /**
    * Operations that observed the item: reads, rows of lists, and changes. In a complete history, also refusals that
    * were caused by the item's stock or price.
@@ -41,17 +41,22 @@ export interface ItemHistory {
 }
 
 /** The refusal reasons that reveal something about an item's stock or price. */
-const itemRefusalReasons: readonly unknown[] = [insufficientStock, quantityExceeded, priceChanged];
+const itemRefusalReasons: readonly unknown[] = [
+  insufficientStockReason,
+  quantityExceededReason,
+  priceChangedReason,
+];
 
 /**
  * Whether the effect is an order, and so adds to the item's traded volume. A query counts too, because it may be the
  * only evidence of an order. Cancellations and item changes do not count.
  */
-export const isTrade = ({ operation }: Effect): boolean => placesOrder(operation) || operation.op === "query";
+export const isTrade = ({ operation }: ItemEffect): boolean =>
+  placesOrder(operation) || operation.op === "query";
 
-export function itemHistories(
+export function splitHistoryByItem(
   { header, operations }: Recording,
-  { writes, orders }: Requests,
+  { writes, orders }: MergedRequests,
   floors: PositionLowerBounds,
 ): Iterable<ItemHistory> {
   const initial = new Map((header.initial ?? []).map((item) => [item.item, item]));
@@ -65,7 +70,8 @@ export function itemHistories(
     return item;
   };
   const addEffects = (list: "effects" | "unknown", operation: Operation, position: number): void => {
-    for (const share of sharesOf(operation)) itemOf(share.item)[list].push({ operation, share, position });
+    for (const share of splitIntoItemShares(operation))
+      itemOf(share.item)[list].push({ operation, share, position });
   };
   const addShown = (operation: Operation): void => {
     if (operation.item !== undefined && typeof operation.position === "number")

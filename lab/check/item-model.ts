@@ -7,7 +7,7 @@
  * at any time, but the traded volume never falls, and rises with every placed order.
  */
 import { unreachable } from "../../src/lib/assert.ts";
-import { differ, type ItemValue } from "./history.ts";
+import { arePresentAndDiffer, type ItemValue } from "./history.ts";
 
 export interface ItemState {
   /** The available units, or NaN if unrecorded clients may change them. */
@@ -70,7 +70,7 @@ export type ItemAction =
  * Returns the item's state after the action, or `undefined` if the action is impossible in this state. Returns the same
  * object if nothing changes.
  */
-export function step(state: ItemState, act: ItemAction): ItemState | undefined {
+export function applyItemAction(state: ItemState, act: ItemAction): ItemState | undefined {
   switch (act.kind) {
     case "placed": {
       if (act.number <= state.lastNumber) return undefined;
@@ -91,7 +91,7 @@ export function step(state: ItemState, act: ItemAction): ItemState | undefined {
       const { quantityMax } = act;
       const available =
         quantityMax === undefined ? state.quantity : Math.max(0, quantityMax - state.quantity - state.held);
-      return available < act.asked && !differ(act.available, available) ? state : undefined;
+      return available < act.asked && !arePresentAndDiffer(act.available, available) ? state : undefined;
     }
     case "query":
       return state.lastNumber >= act.number === act.isFound ? state : undefined;
@@ -122,13 +122,17 @@ function applyObservation(
   state: ItemState,
   { quantity, volume, priceMinor }: ItemValue,
 ): ItemState | undefined {
-  if (differ(quantity, state.quantity) || differ(volume, state.volume) || differ(priceMinor, state.price))
+  if (
+    arePresentAndDiffer(quantity, state.quantity) ||
+    arePresentAndDiffer(volume, state.volume) ||
+    arePresentAndDiffer(priceMinor, state.price)
+  )
     return undefined;
   return state.price !== undefined || priceMinor === undefined ? state : { ...state, price: priceMinor };
 }
 
 /** Whether the action is impossible in this state and in all later ones, so that the search can backtrack early. */
-export function isTooLate(state: ItemState, act: ItemAction): boolean {
+export function isActionNoLongerPossible(state: ItemState, act: ItemAction): boolean {
   switch (act.kind) {
     case "placed":
       return act.number <= state.lastNumber;

@@ -3,84 +3,85 @@
  * operations that must take effect between their start and end, and the orders with unknown outcome, which may or may
  * not take effect.
  */
-import { isRefusedForItsSize, refusedUnits } from "./answers.ts";
+import { isRefusedByMaxPerOrder, refusedStockDelta } from "./answers.ts";
 import {
-  endOf,
+  availableUnitsDelta,
+  endTimeOf,
   type InitialItem,
   type ItemShare,
   type ItemValue,
-  insufficientStock,
-  type MarketRules,
+  insufficientStockReason,
+  type MarketLimits,
   type Operation,
   placesOrder,
-  priceChanged,
-  quantityExceeded,
+  priceChangedReason,
+  quantityExceededReason,
   type Recording,
-  sharesOf,
+  splitIntoItemShares,
   splitListRows,
-  unitsOf,
 } from "./history.ts";
 import type { ItemAction } from "./item-model.ts";
-import type { Requests, Write } from "./requests.ts";
-import type { ItemTasks, Task } from "./search.ts";
+import type { MergedRequests, MergedWrite } from "./requests.ts";
+import type { ItemTasks, SearchTask } from "./search.ts";
 
 const impossibleAction: ItemAction = { kind: "impossible" };
 
 /** Collects the operations of one item that the linearizability search must put in sequence. */
-class Item {
+class ItemTasksBuilder {
   readonly name: string;
   /** The initial state. It is known if the history contains every change of the item, and then values are checked exactly. */
-  readonly initial: InitialItem | undefined;
+  readonly initialState: InitialItem | undefined;
   /** Whether the item is changed by orders alone, and by no cancellation, hold or adjustment. */
-  readonly #tradesOnly: boolean;
-  readonly #tasks: Omit<Task, "index">[] = [];
+  readonly #isChangedOnlyByOrders: boolean;
+  readonly #tasks: Omit<SearchTask, "index">[] = [];
   /** Orders with unknown outcome, by the units that they add to the stock. */
-  readonly #unknown = new Map<number, Operation[]>();
+  readonly #unknownOrdersByUnits = new Map<number, Operation[]>();
   /** Orders that a query found, although the history has no acknowledgement of them. */
-  readonly #found: { readonly units: number; readonly query: Operation }[] = [];
+  readonly #ordersFoundByQuery: { readonly units: number; readonly query: Operation }[] = [];
 
   constructor(name: string, initial: InitialItem | undefined, tradesOnly: boolean) {
     this.name = name;
-    this.initial = initial;
-    this.#tradesOnly = tradesOnly;
+    this.initialState = initial;
+    this.#isChangedOnlyByOrders = tradesOnly;
   }
 
   add(
     operation: Operation,
     act: ItemAction | undefined,
     start = operation.start,
-    end = endOf(operation),
+    end = endTimeOf(operation),
   ): void {
     if (act !== undefined) this.#tasks.push({ operation, start, end, act });
   }
 
-  addUnknown(operation: Operation, units: number): void {
-    const alike = this.#unknown.get(units);
-    if (alike === undefined) this.#unknown.set(units, [operation]);
+  addUnknownOrder(operation: Operation, units: number): void {
+    const alike = this.#unknownOrdersByUnits.get(units);
+    if (alike === undefined) this.#unknownOrdersByUnits.set(units, [operation]);
     else alike.push(operation);
   }
 
-  addFound(query: Operation, units: number): void {
-    this.#found.push({ units, query });
+  addOrderFoundByQuery(query: Operation, units: number): void {
+    this.#ordersFoundByQuery.push({ units, query });
   }
 
-  shown(value: ItemValue = {}): ItemAction | undefined {
-    if (this.initial !== undefined) return { kind: "shown", value, tradesOnly: this.#tradesOnly };
+  observationAction(value: ItemValue = {}): ItemAction | undefined {
+    if (this.initialState !== undefined)
+      return { kind: "shown", value, tradesOnly: this.#isChangedOnlyByOrders };
     if ((value.quantity ?? 0) < 0) return impossibleAction;
     return value.volume === undefined ? undefined : { kind: "reached", volume: value.volume };
   }
 
-  finished(): ItemTasks {
-    const { name, initial } = this;
+  build(): ItemTasks {
+    const { name, initialState: initial } = this;
     const isExact = initial !== undefined;
     const byStart = (a: { readonly start: number }, b: { readonly start: number }): number =>
       a.start - b.start;
-    const shapes = [...(isExact ? this.#unknown : [])].map(([units, orders]) => {
+    const shapes = [...(isExact ? this.#unknownOrdersByUnits : [])].map(([units, orders]) => {
       return { units, orders: orders.sort(byStart) };
     });
     // An order that a query found, but that was never acknowledged, must be one of the orders with unknown outcome that
     // trade the same units.
-    for (const [units, found] of isExact ? Map.groupBy(this.#found, (one) => one.units) : []) {
+    for (const [units, found] of isExact ? Map.groupBy(this.#ordersFoundByQuery, (one) => one.units) : []) {
       const shape = shapes.findIndex((one) => one.units === units);
       const queries = found.map(({ query }) => query).sort((a, b) => Number(a.number) - Number(b.number));
       for (const [at, query] of queries.entries())
@@ -101,25 +102,25 @@ class Item {
 }
 
 /** Builds the search input for each item. `expiries` are the expiries of holds, which take effect without a request. */
-export function tasksByItem(
+export function buildSearchTasksByItem(
   { header, operations }: Recording,
-  { writes, orders }: Requests,
-  expiries: readonly Write[],
+  { writes, orders }: MergedRequests,
+  expiries: readonly MergedWrite[],
 ): ItemTasks[] {
   const { complete, initial = [], rules = {} } = header;
   const beginnings = new Map(complete ? initial.map((item) => [item.item, item]) : []);
   const amended = new Set<string>();
   for (const { operation, outcome } of writes) {
     if (operation.op === "order" || operation.op === "extend-hold") continue;
-    for (const { item } of sharesOf(operation)) {
+    for (const { item } of splitIntoItemShares(operation)) {
       if (outcome === "done") amended.add(item);
       // The item's volume does not reveal whether this write took effect.
       else if (outcome === "unknown") beginnings.delete(item);
     }
   }
-  const items = new Map<string, Item>();
-  const itemOf = (name: string): Item => {
-    const item = items.get(name) ?? new Item(name, beginnings.get(name), !amended.has(name));
+  const items = new Map<string, ItemTasksBuilder>();
+  const itemOf = (name: string): ItemTasksBuilder => {
+    const item = items.get(name) ?? new ItemTasksBuilder(name, beginnings.get(name), !amended.has(name));
     items.set(name, item);
     return item;
   };
@@ -129,20 +130,21 @@ export function tasksByItem(
     const { op, number = -1 } = operation;
     if (op === "extend-hold") continue;
     if (placesOrder(operation) && outcome === "done") lowest = Math.min(lowest, number);
-    const isKnown = isPlaced(orders.get(number)?.operation);
-    for (const share of sharesOf(operation)) {
+    const isKnown = isPlacedOrder(orders.get(number)?.operation);
+    for (const share of splitIntoItemShares(operation)) {
       const item = itemOf(share.item);
       if (outcome === "done")
         item.add(operation, actionOfSuccess(item, operation, share, rules, isKnown), start, end);
       else if (outcome === "refused")
         item.add(operation, actionOfRefusal(item, operation, rules), start, end);
-      else if (outcome === "unknown" && op === "order") item.addUnknown(operation, unitsOf(operation, share));
+      else if (outcome === "unknown" && op === "order")
+        item.addUnknownOrder(operation, availableUnitsDelta(operation, share));
     }
   }
   for (const { operation, start, end } of expiries) {
-    for (const share of sharesOf(operation)) {
+    for (const share of splitIntoItemShares(operation)) {
       const item = itemOf(share.item);
-      if (item.initial !== undefined)
+      if (item.initialState !== undefined)
         item.add(operation, { kind: "expired", units: share.quantity ?? 0 }, start, end);
     }
   }
@@ -150,14 +152,14 @@ export function tasksByItem(
     const { op, status, number = -1 } = operation;
     for (const read of op === "read" ? [operation] : splitListRows(operation)) {
       const item = itemOf(read.item ?? "");
-      if (status === 200) item.add(read, item.shown(read.value));
-      else if (status === 404 && item.initial !== undefined) item.add(read, impossibleAction);
+      if (status === 200) item.add(read, item.observationAction(read.value));
+      else if (status === 404 && item.initialState !== undefined) item.add(read, impossibleAction);
     }
     const order = orders.get(number)?.operation;
     if (op !== "query" || (status !== 200 && status !== 404) || order === undefined) continue;
-    for (const share of sharesOf(order)) {
+    for (const share of splitIntoItemShares(order)) {
       const item = itemOf(share.item);
-      if (isPlaced(order)) item.add(operation, { kind: "query", number, isFound: status === 200 });
+      if (isPlacedOrder(order)) item.add(operation, { kind: "query", number, isFound: status === 200 });
       // An order with a lower number may be older than the recording.
       else if (
         order === operation &&
@@ -165,28 +167,28 @@ export function tasksByItem(
         order.side !== undefined &&
         share.quantity !== undefined
       )
-        item.addFound(operation, unitsOf(order, share));
+        item.addOrderFoundByQuery(operation, availableUnitsDelta(order, share));
     }
   }
-  return [...items.values()].map((item) => item.finished());
+  return [...items.values()].map((item) => item.build());
 }
 
-const isPlaced = (order: Operation | undefined): boolean => order !== undefined && placesOrder(order);
+const isPlacedOrder = (order: Operation | undefined): boolean => order !== undefined && placesOrder(order);
 
 /**
  * Converts a successful write into the action that the item model applies. `isKnown` says whether the history contains
  * the placing of the order that the write refers to.
  */
 function actionOfSuccess(
-  item: Item,
+  item: ItemTasksBuilder,
   operation: Operation,
   share: ItemShare,
-  { maxQuantity: quantityMax }: MarketRules,
+  { maxQuantity: quantityMax }: MarketLimits,
   isKnown: boolean,
 ): ItemAction | undefined {
   const { op, number = -1, priceMinor: newPrice, value = {} } = operation;
-  const units = unitsOf(operation, share);
-  const isExact = item.initial !== undefined;
+  const units = availableUnitsDelta(operation, share);
+  const isExact = item.initialState !== undefined;
   const { quantity = 0 } = share;
   // A confirmed hold keeps the price at which it was made, so it says nothing about the item's current price.
   const told = isExact && op !== "confirm-hold" ? { priceMinor: share.priceMinor } : {};
@@ -197,7 +199,7 @@ function actionOfSuccess(
   if (op === "release-hold")
     return isExact ? { kind: "amended", units, held: -quantity, value: {} } : undefined;
   if (op === "change")
-    return isExact ? { kind: "amended", units, quantityMax, newPrice, value } : item.shown(value);
+    return isExact ? { kind: "amended", units, quantityMax, newPrice, value } : item.observationAction(value);
   if (!isExact) return isKnown ? { kind: "query", number, isFound: true } : undefined;
   // A cancellation returns its units even above the maximum stock, and reports the order's price, not the item's
   // current price. So neither is checked.
@@ -206,19 +208,27 @@ function actionOfSuccess(
 }
 
 /** Converts a refusal into an observation of the item that caused it, or `undefined` if it reveals nothing. */
-function actionOfRefusal(item: Item, operation: Operation, rules: MarketRules): ItemAction | undefined {
+function actionOfRefusal(
+  item: ItemTasksBuilder,
+  operation: Operation,
+  rules: MarketLimits,
+): ItemAction | undefined {
   const { op, reason, value } = operation;
   const available = value?.quantity;
-  const units = refusedUnits(operation);
-  const isExact = item.initial !== undefined;
-  if (reason === insufficientStock) {
+  const units = refusedStockDelta(operation);
+  const isExact = item.initialState !== undefined;
+  if (reason === insufficientStockReason) {
     const isPossible = units < 0 && (available === undefined || (available >= 0 && available < -units));
     if (!isPossible) return impossibleAction;
     return isExact ? { kind: "refused", asked: -units, available } : undefined;
   }
-  if (reason === priceChanged) return item.shown({ priceMinor: value?.priceMinor });
+  if (reason === priceChangedReason) return item.observationAction({ priceMinor: value?.priceMinor });
   const { maxQuantity: quantityMax, cancellationsNeedRoom } = rules;
-  if (reason !== quantityExceeded || quantityMax === undefined || isRefusedForItsSize(operation, rules))
+  if (
+    reason !== quantityExceededReason ||
+    quantityMax === undefined ||
+    isRefusedByMaxPerOrder(operation, rules)
+  )
     return undefined;
   if (op === "cancel" && cancellationsNeedRoom !== true) return impossibleAction;
   return isExact ? { kind: "refused", asked: units, available, quantityMax } : undefined;

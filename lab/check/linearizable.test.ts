@@ -6,18 +6,18 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { longTest } from "../../src/lib/depth.test-support.ts";
 import { seededRandom } from "../../src/lib/random.ts";
-import { explain } from "./explanation.ts";
+import { explainContradiction } from "./explanation.ts";
 import type { HistoryHeader, Operation } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
-import { generate } from "./random-history.test-support.ts";
+import { generateRandomHistory } from "./random-history.test-support.ts";
 
-const complete: HistoryHeader = {
+const completeHeader: HistoryHeader = {
   complete: true,
   initial: ["A", "B"].map((item) => ({ item, quantity: 10, volume: 0, priceMinor: 5 })),
 };
 
 /** Builds an acknowledged purchase of one unit. Item names are single letters. */
-function buy(item: string, start: number, end: number, number: number): Operation {
+function purchaseOperation(item: string, start: number, end: number, number: number): Operation {
   const key = `key-${number}`;
   return {
     client: 1,
@@ -34,15 +34,26 @@ function buy(item: string, start: number, end: number, number: number): Operatio
   };
 }
 
-function read(item: string, start: number, end: number, quantity: number, volume: number): Operation {
+function readOperation(
+  item: string,
+  start: number,
+  end: number,
+  quantity: number,
+  volume: number,
+): Operation {
   return { client: 2, op: "read", start, end, item, status: 200, position: 1, value: { quantity, volume } };
 }
 
-const judge = (operations: readonly Operation[], header = complete) =>
+const checkOperations = (operations: readonly Operation[], header = completeHeader) =>
   checkLinearizable({ header, operations });
 
 test("the linearizability search ignores log positions, so it accepts a valid history whose positions are all equal", () => {
-  const verdict = judge([buy("A", 0, 1, 0), read("A", 2, 3, 9, 1), buy("A", 4, 5, 1), read("A", 6, 7, 8, 2)]);
+  const verdict = checkOperations([
+    purchaseOperation("A", 0, 1, 0),
+    readOperation("A", 2, 3, 9, 1),
+    purchaseOperation("A", 4, 5, 1),
+    readOperation("A", 6, 7, 8, 2),
+  ]);
   assert.equal(verdict.kind, "ok");
   assert.deepEqual(
     verdict.items.map(({ item, exact, operations }) => [item, exact, operations]),
@@ -51,11 +62,11 @@ test("the linearizability search ignores log positions, so it accepts a valid hi
 });
 
 test("each item is checked separately, so one violation does not hide another", () => {
-  const verdict = judge([
-    buy("A", 0, 1, 0),
-    read("A", 2, 3, 10, 0),
-    buy("B", 0, 1, 1),
-    read("B", 2, 3, 10, 0),
+  const verdict = checkOperations([
+    purchaseOperation("A", 0, 1, 0),
+    readOperation("A", 2, 3, 10, 0),
+    purchaseOperation("B", 0, 1, 1),
+    readOperation("B", 2, 3, 10, 0),
   ]);
   assert.deepEqual(
     verdict.items.map(({ item, kind }) => [item, kind]),
@@ -67,7 +78,7 @@ test("each item is checked separately, so one violation does not hide another", 
 });
 
 test("the checker rejects an order that gets a lower number than an earlier order of another item", () => {
-  const verdict = judge([buy("A", 0, 1, 4), buy("B", 2, 3, 3)]);
+  const verdict = checkOperations([purchaseOperation("A", 0, 1, 4), purchaseOperation("B", 2, 3, 3)]);
   assert.match(verdict.contradictions[0]?.violation.message ?? "", /began after order 4 .* got the number 3/);
 });
 
@@ -77,11 +88,18 @@ test("the linearizability search accepts a list whose rows for two items come fr
     { item: "B", quantity: 10, volume: 0 },
   ];
   const mixed: Operation = { client: 3, op: "list", start: 10, end: 20, status: 200, position: 1, rows };
-  assert.equal(judge([buy("B", 0, 100, 0), buy("A", 0, 100, 1), mixed]).kind, "ok");
+  assert.equal(
+    checkOperations([purchaseOperation("B", 0, 100, 0), purchaseOperation("A", 0, 100, 1), mixed]).kind,
+    "ok",
+  );
 });
 
 test("a linearizability search that reaches its limit of explored states reports undecided, never ok", () => {
-  const { header, operations } = generate(seededRandom(3), { operations: 300, unknown: 0.3, unrecorded: 0 });
+  const { header, operations } = generateRandomHistory(seededRandom(3), {
+    operations: 300,
+    unknown: 0.3,
+    unrecorded: 0,
+  });
   const history = { header, operations };
   assert.equal(checkLinearizable(history).kind, "ok");
   for (const configurationsMax of [1, 5, 20]) {
@@ -93,8 +111,15 @@ test("a linearizability search that reaches its limit of explored states reports
 });
 
 test("a violation in one item makes the history illegal even if the search for another item reaches its limit", () => {
-  const { header, operations } = generate(seededRandom(3), { operations: 300, unknown: 0.3, unrecorded: 0 });
-  const twice = [buy("Z", 0, 1, 90_000), { ...buy("Z", 2, 3, 90_001), key: "key-90000" }];
+  const { header, operations } = generateRandomHistory(seededRandom(3), {
+    operations: 300,
+    unknown: 0.3,
+    unrecorded: 0,
+  });
+  const twice = [
+    purchaseOperation("Z", 0, 1, 90_000),
+    { ...purchaseOperation("Z", 2, 3, 90_001), key: "key-90000" },
+  ];
   const verdict = checkLinearizable(
     { header, operations: [...operations, ...twice] },
     { configurationsMax: 5 },
@@ -109,8 +134,14 @@ longTest("the linearizability search's work grows linearly with the length of th
     [20_000, 0.01],
     [20_000, 0.1],
   ] as const) {
-    const generated = generate(seededRandom(1), { operations, unknown, unrecorded: 0, spread: 800, items });
-    const verdict = judge(generated.operations, generated.header);
+    const generated = generateRandomHistory(seededRandom(1), {
+      operations,
+      unknown,
+      unrecorded: 0,
+      spread: 800,
+      items,
+    });
+    const verdict = checkOperations(generated.operations, generated.header);
     assert.equal(verdict.kind, "ok");
     const configurations = verdict.items.reduce((sum, item) => sum + item.configurations, 0);
     assert(configurations < operations * 2, `${configurations} configurations for ${operations} operations`);
@@ -119,13 +150,13 @@ longTest("the linearizability search's work grows linearly with the length of th
 
 test("a failed linearizability search reports the longest valid sequence, its states, and the operation that cannot follow", () => {
   const operations = [
-    buy("A", 0, 1, 0),
-    read("A", 2, 3, 9, 1),
-    buy("A", 4, 9, 1),
-    read("A", 5, 6, 8, 2),
-    read("A", 7, 8, 9, 1),
+    purchaseOperation("A", 0, 1, 0),
+    readOperation("A", 2, 3, 9, 1),
+    purchaseOperation("A", 4, 9, 1),
+    readOperation("A", 5, 6, 8, 2),
+    readOperation("A", 7, 8, 9, 1),
   ];
-  const history = { header: complete, operations };
+  const history = { header: completeHeader, operations };
   const [contradiction] = checkLinearizable(history).contradictions;
   assert(contradiction?.deadEnd !== undefined);
   const { placed, last, state, stuck } = contradiction.deadEnd;
@@ -141,7 +172,7 @@ test("a failed linearizability search reports the longest valid sequence, its st
       [3, 8],
     ],
   );
-  const picture = explain(history, contradiction);
+  const picture = explainContradiction(history, contradiction);
   assert.match(picture, /order A buy 1 → status 200, position 1, number 1 +quantity 8, volume 2, 2 orders/);
   assert.match(
     picture,
@@ -151,10 +182,15 @@ test("a failed linearizability search reports the longest valid sequence, its st
 });
 
 test("when a search fails, its explanation places an order with unknown outcome just before the read that reveals it", () => {
-  const lost: Operation = { ...buy("A", 0, 1, 0), end: null, status: null };
+  const lost: Operation = { ...purchaseOperation("A", 0, 1, 0), end: null, status: null };
   const { number: _, ...unknown } = lost;
-  const operations = [unknown, read("A", 2, 3, 10, 0), read("A", 4, 5, 9, 1), read("A", 6, 7, 8, 2)];
-  const [contradiction] = judge(operations).contradictions;
+  const operations = [
+    unknown,
+    readOperation("A", 2, 3, 10, 0),
+    readOperation("A", 4, 5, 9, 1),
+    readOperation("A", 6, 7, 8, 2),
+  ];
+  const [contradiction] = checkOperations(operations).contradictions;
   assert(contradiction?.deadEnd !== undefined);
   assert.deepEqual(
     contradiction.deadEnd.last.map(({ operation }) => operations.indexOf(operation)),

@@ -34,16 +34,16 @@
  */
 import { Cursor } from "./cursor.ts";
 import { inferByFeatures } from "./feature-models.ts";
-import { alreadyCancelled, endOf, type Operation, type Recording } from "./history.ts";
-import { tasksByItem } from "./item-tasks.ts";
+import { alreadyCancelledReason, endTimeOf, type Operation, type Recording } from "./history.ts";
+import { buildSearchTasksByItem } from "./item-tasks.ts";
 import { searchObject } from "./object-search.ts";
 import { plural } from "./plural.ts";
-import { type Requests, readRequests } from "./requests.ts";
-import { type DeadEnd, type SearchResult, search } from "./search.ts";
+import { type MergedRequests, mergeRequests } from "./requests.ts";
+import { type DeadEnd, type SearchResult, searchLinearization } from "./search.ts";
 import type { Violation } from "./verdict.ts";
 
 /** The most configurations (search states) to explore for one item. Each takes a few hundred bytes of memory. */
-const configurationsMax = 1_000_000;
+const defaultMaxConfigurations = 1_000_000;
 
 /** One item's verdict. */
 export interface ItemVerdict {
@@ -74,7 +74,7 @@ export function checkLinearizable(
   history: Recording,
   bounds: { readonly configurationsMax?: number } = {},
 ): LinearizableVerdict {
-  const requests = readRequests(history);
+  const requests = mergeRequests(history);
   const { unrequested, contradictions: ofFeatures, objects } = inferByFeatures(history, requests);
   const contradictions: Contradiction[] = [
     ...requests.contradictions.filter(({ ofPositions }) => !ofPositions),
@@ -83,8 +83,8 @@ export function checkLinearizable(
     ...cancellationViolations(history, requests),
   ].map(({ message, operations }) => ({ violation: { rule: "linearizable", message, operations } }));
   const items: ItemVerdict[] = [];
-  for (const item of tasksByItem(history, requests, unrequested)) {
-    const result = search(item, bounds.configurationsMax ?? configurationsMax);
+  for (const item of buildSearchTasksByItem(history, requests, unrequested)) {
+    const result = searchLinearization(item, bounds.configurationsMax ?? defaultMaxConfigurations);
     const { kind, configurations } = result;
     const { name, isExact, tasks } = item;
     items.push({ item: name, kind, exact: isExact, operations: tasks.length, configurations });
@@ -99,7 +99,7 @@ export function checkLinearizable(
       object,
       history.operations,
       requests,
-      bounds.configurationsMax ?? configurationsMax,
+      bounds.configurationsMax ?? defaultMaxConfigurations,
     );
     const { kind, operations, configurations } = result;
     items.push({ item: object.name, kind, exact: true, operations, configurations });
@@ -119,7 +119,7 @@ export function checkLinearizable(
 /**
  * An operation's evidence that a rising value, such as the order counter, was at least (or at most) `value` at `time`.
  */
-interface Bound {
+interface TimedBound {
   readonly time: number;
   readonly value: number;
   readonly operation: Operation;
@@ -130,11 +130,14 @@ interface Bound {
  * strictly later requires a lower value. `atLeast` has lower bounds, which hold at the ends of their operations.
  * `atMost` has upper bounds, which hold at the starts.
  */
-function findDecreases(atLeast: Bound[], atMost: Bound[]): { readonly seen: Bound; readonly later: Bound }[] {
+function findDecreases(
+  atLeast: TimedBound[],
+  atMost: TimedBound[],
+): { readonly seen: TimedBound; readonly later: TimedBound }[] {
   const found = [];
-  const byTime = (a: Bound, b: Bound): number => a.time - b.time;
+  const byTime = (a: TimedBound, b: TimedBound): number => a.time - b.time;
   const ended = new Cursor(atLeast.sort(byTime));
-  let seen: Bound | undefined;
+  let seen: TimedBound | undefined;
   for (const later of atMost.sort(byTime)) {
     for (const one of ended.takeWhile(({ time }) => time < later.time))
       if (seen === undefined || one.value > seen.value) seen = one;
@@ -150,9 +153,9 @@ type Finding = Omit<Violation, "rule">;
  * it. A query that finds number n proves that the counter was above n; a query that does not find it proves that it was
  * at most n.
  */
-function orderNumberViolations({ operations }: Recording, { orders }: Requests): Finding[] {
-  const atLeast: Bound[] = [];
-  const atMost: Bound[] = [];
+function orderNumberViolations({ operations }: Recording, { orders }: MergedRequests): Finding[] {
+  const atLeast: TimedBound[] = [];
+  const atMost: TimedBound[] = [];
   for (const [number, { operation, start, end }] of orders) {
     atMost.push({ time: start, value: number, operation });
     atLeast.push({ time: end, value: number + 1, operation });
@@ -172,21 +175,21 @@ function orderNumberViolations({ operations }: Recording, { orders }: Requests):
 }
 
 /** Checks that an order is active until a cancellation takes effect, and stays cancelled afterwards. */
-function cancellationViolations({ operations }: Recording, { writes }: Requests): Finding[] {
-  const atLeast: Bound[] = [];
-  const atMost: Bound[] = [];
+function cancellationViolations({ operations }: Recording, { writes }: MergedRequests): Finding[] {
+  const atLeast: TimedBound[] = [];
+  const atMost: TimedBound[] = [];
   for (const { operation, start, end, outcome } of writes) {
     const isDone = outcome === "done";
-    if (operation.op !== "cancel" || !(isDone || operation.reason === alreadyCancelled)) continue;
+    if (operation.op !== "cancel" || !(isDone || operation.reason === alreadyCancelledReason)) continue;
     atLeast.push({ time: end, value: 1, operation });
     if (isDone) atMost.push({ time: start, value: 0, operation });
   }
   for (const operation of operations) {
     if (operation.op !== "query" || operation.status !== 200) continue;
-    if (operation.cancelled === true) atLeast.push({ time: endOf(operation), value: 1, operation });
+    if (operation.cancelled === true) atLeast.push({ time: endTimeOf(operation), value: 1, operation });
     else if (operation.cancelled === false) atMost.push({ time: operation.start, value: 0, operation });
   }
-  const numberOf = ({ operation }: Bound): number | undefined => operation.number;
+  const numberOf = ({ operation }: TimedBound): number | undefined => operation.number;
   const later = Map.groupBy(atMost, numberOf);
   return [...Map.groupBy(atLeast, numberOf)].flatMap(([number, seen]) =>
     findDecreases(seen, later.get(number) ?? []).map(({ seen, later: { operation } }) => {

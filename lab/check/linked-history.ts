@@ -16,10 +16,10 @@ const units = v.pipe(integer, v.minValue(1), v.maxValue(1_000));
 const list = <Schema extends v.GenericSchema>(schema: Schema) => v.pipe(v.array(schema), v.readonly());
 
 /** Unit counts by location, without zeros. */
-const counts = v.record(text, integer);
+const unitsByLocationSchema = v.record(text, integer);
 /** A bundle's components: how many units of each component item one unit of the bundle takes. */
-const uses = v.record(text, units);
-const limits = { maxPerOrder: integer, maxPerCustomer: integer };
+const componentsSchema = v.record(text, units);
+const purchaseLimitFields = { maxPerOrder: integer, maxPerCustomer: integer };
 const location = { location: text, sells: v.boolean() };
 const requestedLines = list(v.object({ item: text, quantity: units }));
 
@@ -35,58 +35,64 @@ const line = v.object({
 });
 export type Line = v.InferOutput<typeof line>;
 
-const purchase = {
+const purchaseFields = {
   customer: text,
   lines: requestedLines,
   from: optional(list(text)),
   split: optional(v.boolean()),
 };
-const holdFilter = { customer: optional(text), item: optional(text), holds: optional(list(text)) };
+const holdFilterFields = { customer: optional(text), item: optional(text), holds: optional(list(text)) };
 
-const kind = <const Kind extends string, const Entries extends v.ObjectEntries>(
+const requestKindSchema = <const Kind extends string, const Entries extends v.ObjectEntries>(
   name: Kind,
   entries: Entries,
 ) => v.object({ kind: v.literal(name), ...entries });
 
-const request = v.variant("kind", [
-  kind("order", purchase),
-  kind("hold", { ...purchase, expiresIn: integer }),
-  kind("change-hold", { hold: text, lines: requestedLines, version: optional(integer) }),
-  kind("confirm", { hold: text, version: optional(integer), totalMinor: optional(integer) }),
-  kind("release", { hold: text }),
-  kind("release-many", holdFilter),
+const requestSchema = v.variant("kind", [
+  requestKindSchema("order", purchaseFields),
+  requestKindSchema("hold", { ...purchaseFields, expiresIn: integer }),
+  requestKindSchema("change-hold", { hold: text, lines: requestedLines, version: optional(integer) }),
+  requestKindSchema("confirm", { hold: text, version: optional(integer), totalMinor: optional(integer) }),
+  requestKindSchema("release", { hold: text }),
+  requestKindSchema("release-many", holdFilterFields),
   /** In a cancellation or a return, the lines list the ordered units that the customer still has. */
-  kind("cancel", { customer: text, lines: list(line) }),
-  kind("return", { customer: text, line, quantity: units, restock: v.boolean(), location: optional(text) }),
-  kind("restock", { item: text, location: text, delta: v.pipe(v.number(), v.safeInteger()) }),
-  kind("transfer", { from: text, to: text, lines: requestedLines }),
-  kind("edit", {
+  requestKindSchema("cancel", { customer: text, lines: list(line) }),
+  requestKindSchema("return", {
+    customer: text,
+    line,
+    quantity: units,
+    restock: v.boolean(),
+    location: optional(text),
+  }),
+  requestKindSchema("restock", { item: text, location: text, delta: v.pipe(v.number(), v.safeInteger()) }),
+  requestKindSchema("transfer", { from: text, to: text, lines: requestedLines }),
+  requestKindSchema("edit", {
     item: text,
     priceMinor: optional(integer),
-    uses: optional(uses),
+    uses: optional(componentsSchema),
     product: optional(v.nullable(text)),
   }),
-  kind("limit", { product: text, ...limits }),
-  kind("add-location", location),
-  kind("read", { item: text }),
-  kind("read-product", { product: text }),
-  kind("read-hold", { hold: text }),
-  kind("read-holds", holdFilter),
+  requestKindSchema("limit", { product: text, ...purchaseLimitFields }),
+  requestKindSchema("add-location", location),
+  requestKindSchema("read", { item: text }),
+  requestKindSchema("read-product", { product: text }),
+  requestKindSchema("read-hold", { hold: text }),
+  requestKindSchema("read-holds", holdFilterFields),
 ]);
-export type LinkedRequest = v.InferOutput<typeof request>;
+export type LinkedRequest = v.InferOutput<typeof requestSchema>;
 export type RequestOf<Kind extends LinkedRequest["kind"]> = Extract<LinkedRequest, { kind: Kind }>;
 
-const itemFacts = { item: text, priceMinor: integer, product: optional(text), uses };
-const shownItem = v.object({
-  ...itemFacts,
+const itemFields = { item: text, priceMinor: integer, product: optional(text), uses: componentsSchema };
+const observedItemSchema = v.object({
+  ...itemFields,
   quantity: integer,
   unitsSold: integer,
-  free: counts,
-  held: counts,
+  free: unitsByLocationSchema,
+  held: unitsByLocationSchema,
 });
-export type ShownItem = v.InferOutput<typeof shownItem>;
+export type ObservedLinkedItem = v.InferOutput<typeof observedItemSchema>;
 
-const answer = v.partial(
+const answerSchema = v.partial(
   v.object({
     /**
      * Fields of a refusal: its reason, the item or product that caused it, the units available, and the units in other
@@ -102,32 +108,33 @@ const answer = v.partial(
     version: integer,
     /** The lines of a hold or a new order. */
     lines: list(line),
-    items: list(shownItem),
+    items: list(observedItemSchema),
     /** How many holds were released, or are listed. */
     holds: integer,
   }),
 );
-export type LinkedAnswer = v.InferOutput<typeof answer>;
+export type LinkedAnswer = v.InferOutput<typeof answerSchema>;
 
-const call = v.object({ request, answer: optional(answer) });
-export type LinkedCall = v.InferOutput<typeof call>;
+const callSchema = v.object({ request: requestSchema, answer: optional(answerSchema) });
+export type LinkedCall = v.InferOutput<typeof callSchema>;
 
-const start = v.object({
+const initialStateSchema = v.object({
   /** The stock locations, oldest first. The first is always `default`. */
   locations: list(v.object(location)),
   /** `free` is the available stock by location. An item without it is a bundle with no stock of its own. */
-  items: list(v.object({ ...itemFacts, free: optional(counts) })),
-  limits: v.record(text, v.object(limits)),
+  items: list(v.object({ ...itemFields, free: optional(unitsByLocationSchema) })),
+  limits: v.record(text, v.object(purchaseLimitFields)),
 });
-export type LinkedInitialState = v.InferOutput<typeof start>;
+export type LinkedInitialState = v.InferOutput<typeof initialStateSchema>;
 
 /**
  * Validates the "linked" field of a header or an operation. Returns an error message, or `undefined` if the field is
  * valid or absent.
  */
-export function linkedFault(of: "header" | "operation", linked: unknown): string | undefined {
+export function findLinkedFieldError(of: "header" | "operation", linked: unknown): string | undefined {
   if (linked === undefined) return undefined;
-  const [issue] = v.safeParse(of === "header" ? start : call, linked, { abortEarly: true }).issues ?? [];
+  const [issue] =
+    v.safeParse(of === "header" ? initialStateSchema : callSchema, linked, { abortEarly: true }).issues ?? [];
   const path = ["linked", ...(issue?.path ?? []).map(({ key }) => key)].join(".");
   return issue && `"${path}" must be ${issue.expected ?? "an integer"}, not ${issue.received}`;
 }

@@ -4,15 +4,15 @@ import { test } from "node:test";
 import { longTest } from "../../src/lib/depth.test-support.ts";
 import { formatVerdict, verdictExitCode, verifyHistory } from "./main.ts";
 
-const order = `{"client":1,"op":"order","start":0,"end":10,"item":"FishCo","side":"buy","quantity":2,"key":"a","status":200,"position":5,"number":0,"value":{"priceMinor":1799}}`;
-const read = `{"client":2,"op":"read","start":20,"end":30,"item":"FishCo","status":200,"position":5,"value":{"quantity":98,"volume":2,"priceMinor":1799}}`;
-const stale = read.replace(`"position":5`, `"position":4`);
-const header = `{"complete":true,"initial":[{"item":"FishCo","quantity":100,"volume":0,"priceMinor":1799}]}`;
+const orderLine = `{"client":1,"op":"order","start":0,"end":10,"item":"FishCo","side":"buy","quantity":2,"key":"a","status":200,"position":5,"number":0,"value":{"priceMinor":1799}}`;
+const readLine = `{"client":2,"op":"read","start":20,"end":30,"item":"FishCo","status":200,"position":5,"value":{"quantity":98,"volume":2,"priceMinor":1799}}`;
+const staleReadLine = readLine.replace(`"position":5`, `"position":4`);
+const headerLine = `{"complete":true,"initial":[{"item":"FishCo","quantity":100,"volume":0,"priceMinor":1799}]}`;
 
-const verify = (...lines: string[]) => verifyHistory(Readable.from([lines.join("\n")]));
+const verifyLines = (...lines: string[]) => verifyHistory(Readable.from([lines.join("\n")]));
 
 test("a legal history is accepted, and its operations are counted", async () => {
-  const result = await verify(header, order, read);
+  const result = await verifyLines(headerLine, orderLine, readLine);
   assert(result.kind === "ok");
   assert.equal(result.operations, 2);
   assert.equal(result.complete, true);
@@ -21,33 +21,34 @@ test("a legal history is accepted, and its operations are counted", async () => 
 });
 
 test("a history in which no order was answered gets the verdict inconclusive, unless it contains a violation", async () => {
-  const unanswered = (status: number | null): string => order.replace(/"status".*/, `"status":${status}}`);
+  const unanswered = (status: number | null): string =>
+    orderLine.replace(/"status".*/, `"status":${status}}`);
   for (const lines of [
     [],
-    [header],
-    [read],
-    ...[null, 401, 429, 503, 504].map((status) => [unanswered(status), read]),
+    [headerLine],
+    [readLine],
+    ...[null, 401, 429, 503, 504].map((status) => [unanswered(status), readLine]),
   ]) {
-    const result = await verify(...lines);
+    const result = await verifyLines(...lines);
     assert.deepEqual([result.kind, verdictExitCode(result)], ["inconclusive", 1], String(lines));
     assert.match(formatVerdict(result), /^inconclusive: \d operations? .*\nNo order was placed/);
   }
-  assert.equal((await verify(unanswered(409))).kind, "ok");
+  assert.equal((await verifyLines(unanswered(409))).kind, "ok");
   assert.equal(
-    (await verify(read, stale.replace(`"start":20,"end":30`, `"start":40,"end":50`))).kind,
+    (await verifyLines(readLine, staleReadLine.replace(`"start":20,"end":30`, `"start":40,"end":50`))).kind,
     "illegal",
   );
 });
 
 test("a history gets the same verdict after an editor has changed its white space and added a byte order mark", async () => {
   assert.deepEqual(
-    await verify(`\ufeff${header}\r`, `${order}\r`, "  \r", `${read}\r`, "\r"),
-    await verify(header, order, read),
+    await verifyLines(`\ufeff${headerLine}\r`, `${orderLine}\r`, "  \r", `${readLine}\r`, "\r"),
+    await verifyLines(headerLine, orderLine, readLine),
   );
 });
 
 test("a violation is reported with the name of the broken checker rule and a timeline of each client's operations", async () => {
-  const result = await verify(order, stale);
+  const result = await verifyLines(orderLine, staleReadLine);
   assert(result.kind === "illegal");
   assert.equal(result.violations[0]?.rule, "real-time-read");
   assert.equal(verdictExitCode(result), 3);
@@ -62,7 +63,7 @@ test("the legend under a violation's timeline describes cancellations, item chan
   const cancel = `{"client":1,"op":"cancel","start":20,"end":30,${asked},"position":6}`;
   const change = `{"client":3,"op":"change","start":20,"end":30,"item":"FishCo","delta":-3,"priceMinor":900,"status":200,"position":7}`;
   const query = `{"client":2,"op":"query","start":40,"end":50,${asked},"position":5,"cancelled":false}`;
-  const result = await verify(order, cancel, change, query);
+  const result = await verifyLines(orderLine, cancel, change, query);
   assert(result.kind === "illegal");
   assert.equal(result.violations[0]?.rule, "older-status");
   const text = formatVerdict(result);
@@ -72,14 +73,14 @@ test("the legend under a violation's timeline describes cancellations, item chan
 });
 
 test("invalid lines are reported with their line number and reason, and no verdict is given", async () => {
-  const result = await verify(
-    header,
-    order,
+  const result = await verifyLines(
+    headerLine,
+    orderLine,
     "{",
     `{"client":1,"op":"read","start":5,"end":3,"item":"FishCo","status":200,"position":1}`,
     `{"client":1,"op":"order","start":5,"end":null,"item":"FishCo","side":"buy","quantity":0,"status":null}`,
     `{"client":1,"op":"read","start":5,"end":6,"item":"FishCo","status":200}`,
-    header,
+    headerLine,
   );
   assert(result.kind === "unreadable");
   assert.deepEqual(result.badLines, [
@@ -94,20 +95,20 @@ test("invalid lines are reported with their line number and reason, and no verdi
 
 test("the rows of a recorded item list are validated, and checked against the state at the list's log position", async () => {
   const list = `{"client":2,"op":"list","start":20,"end":30,"status":200,"position":5,"rows":[{"item":"FishCo","quantity":98,"volume":2,"priceMinor":1799}]}`;
-  const result = await verify(header, order, list);
+  const result = await verifyLines(headerLine, orderLine, list);
   assert(result.kind === "ok");
   assert.deepEqual([result.operations, result.lists, result.reads], [2, 1, 0]);
-  const older = await verify(order, list.replace(`"position":5`, `"position":4`));
+  const older = await verifyLines(orderLine, list.replace(`"position":5`, `"position":4`));
   assert(older.kind === "illegal");
   assert.deepEqual(
     older.violations.map(({ rule }) => rule),
     ["older-list"],
   );
-  const bad = await verify(
+  const bad = await verifyLines(
     list.replace(`"position":5,`, ""),
     list.replace(`"item":"FishCo",`, ""),
     list.replace(`"volume":2`, `"volume":2.5`),
-    read.replace(`"value"`, `"rows":[],"value"`),
+    readLine.replace(`"value"`, `"rows":[],"value"`),
   );
   assert(bad.kind === "unreadable");
   assert.deepEqual(
@@ -127,7 +128,7 @@ test('an invalid value inside a history\'s "linked" field is reported with its f
   };
   const transfer = { client: 1, op: "change-linked", start: 1, end: null, status: null };
   const lines = [{ complete: true, linked: { locations: 5 } }, { ...transfer, linked }, transfer];
-  const result = await verify(...lines.map((line) => JSON.stringify(line)));
+  const result = await verifyLines(...lines.map((line) => JSON.stringify(line)));
   assert(result.kind === "unreadable");
   assert.deepEqual(
     result.badLines.map(({ reason }) => reason),
@@ -141,7 +142,7 @@ test('an invalid value inside a history\'s "linked" field is reported with its f
 
 test("a null field in a history is treated as absent", async () => {
   const nulls = `{"client":1,"op":"order","start":0,"end":null,"item":"FishCo","side":"buy","quantity":1,"key":null,"status":null,"position":null,"number":null,"value":null,"reason":null}`;
-  const result = await verify(order, nulls, read);
+  const result = await verifyLines(orderLine, nulls, readLine);
   assert(result.kind === "ok");
   assert.equal(result.unknown, 1);
 });
@@ -160,15 +161,15 @@ test("a history whose header declares no positions is checked only by the linear
   const order = { ...told, op: "order", side: "buy", quantity: 4, number: 0, start: 1, end: 2 };
   const read = (quantity: number) => ({ ...told, op: "read", value: { quantity }, start: 3, end: 4 });
   const judged = async (...lines: readonly object[]) =>
-    (await verify(...lines.map((line) => JSON.stringify(line)))).kind;
+    (await verifyLines(...lines.map((line) => JSON.stringify(line)))).kind;
   assert.equal(await judged(header, order, read(6)), "ok");
   assert.equal(await judged(header, order, read(10)), "illegal");
   assert.equal(await judged({ ...header, positions: true }, order, read(6)), "unreadable");
 });
 
 test("a history that passes the position-based checker but fails the linearizability search is illegal, and the report shows the longest valid sequence", async () => {
-  const gone = read.replace(`"status":200,"position":5`, `"status":404`).replace(/,"value".*/, "}");
-  const result = await verify(header, order, gone);
+  const gone = readLine.replace(`"status":200,"position":5`, `"status":404`).replace(/,"value".*/, "}");
+  const result = await verifyLines(headerLine, orderLine, gone);
   assert(result.kind === "illegal");
   assert.deepEqual(
     result.violations.map(({ rule }) => rule),
@@ -180,19 +181,19 @@ test("a history that passes the position-based checker but fails the linearizabi
 });
 
 test("the minimized history that is returned for the first violation is itself rejected when verified again", async () => {
-  const others = [11, 12, 13].map((start) => read.replace(`"start":20`, `"start":${start}`));
-  const source = Readable.from([[header, order, ...others, stale].join("\n")]);
+  const others = [11, 12, 13].map((start) => readLine.replace(`"start":20`, `"start":${start}`));
+  const source = Readable.from([[headerLine, orderLine, ...others, staleReadLine].join("\n")]);
   const result = await verifyHistory(source, { smallest: true });
   assert(result.kind === "illegal");
   assert(result.smallest !== undefined && result.smallest.operations.length === 2);
   const { header: smaller, operations } = result.smallest;
-  const again = await verify(...[smaller, ...operations].map((line) => JSON.stringify(line)));
+  const again = await verifyLines(...[smaller, ...operations].map((line) => JSON.stringify(line)));
   assert.equal(again.kind, "illegal");
 });
 
 test("with minimizing on, the report draws a timeline only for the minimized first violation, and lists the others as text", async () => {
-  const twice = [stale, stale.replace(`"client":2`, `"client":3`)];
-  const result = await verifyHistory(Readable.from([[order, ...twice].join("\n")]), { smallest: true });
+  const twice = [staleReadLine, staleReadLine.replace(`"client":2`, `"client":3`)];
+  const result = await verifyHistory(Readable.from([[orderLine, ...twice].join("\n")]), { smallest: true });
   const [, head, violation = "", others = ""] = formatVerdict(result).split("\n\n");
   assert.equal(head, "The first violation, reduced to 2 operations:");
   assert.match(violation, /^real-time-read: .*\n.*\nclient 1 {2}\|-+A-+\|\nclient \d {2} +\|-+B-+\|$/);
@@ -205,14 +206,17 @@ test("with minimizing on, the report draws a timeline only for the minimized fir
  * Verifies one client's history without log positions, and returns the operations that the minimized report lists, such
  * as "buy 2". A negative step buys that many units; any other step is a read that shows that quantity.
  */
-async function proofOf(steps: readonly number[], rules?: object): Promise<readonly string[]> {
+async function minimizedReportOperations(
+  steps: readonly number[],
+  rules?: object,
+): Promise<readonly string[]> {
   const operations = steps.map((step, at) => ({
     ...{ client: 1, item: "FishCo", status: 200, start: 2 * at, end: 2 * at + 1 },
     ...(step < 0
       ? { op: "order", side: "buy", quantity: -step, number: at }
       : { op: "read", value: { quantity: step } }),
   }));
-  const lines = [{ ...JSON.parse(header), positions: false, rules }, ...operations];
+  const lines = [{ ...JSON.parse(headerLine), positions: false, rules }, ...operations];
   const source = Readable.from(lines.map((line) => `${JSON.stringify(line)}\n`));
   const text = formatVerdict(await verifyHistory(source, { smallest: true }));
   return Array.from(text.matchAll(/^. \* .*(buy \d+|quantity \d+|restock)/gm), ([, told = ""]) => told);
@@ -220,23 +224,26 @@ async function proofOf(steps: readonly number[], rules?: object): Promise<readon
 
 test("the minimized history for a wrong read keeps the last correct read and the orders placed since then", async () => {
   const missed = ["quantity 99", "buy 2", "quantity 99"];
-  assert.deepEqual(await proofOf([100, -1, 99, -2, 99, -3, 99]), missed);
+  assert.deepEqual(await minimizedReportOperations([100, -1, 99, -2, 99, -3, 99]), missed);
   // The last read is stale, although the read before it (97) already reflected the order.
-  assert.deepEqual(await proofOf([100, -1, 99, -2, 97, 99]), missed);
+  assert.deepEqual(await minimizedReportOperations([100, -1, 99, -2, 97, 99]), missed);
   // The order of 2 units is applied twice, so every later read is wrong too.
-  assert.deepEqual(await proofOf([-1, 99, -2, -3, 92, -4, 88]), [
+  assert.deepEqual(await minimizedReportOperations([-1, 99, -2, -3, 92, -4, 88]), [
     "quantity 99",
     "buy 2",
     "buy 3",
     "quantity 92",
   ]);
-  assert.deepEqual(await proofOf([...Array(40).fill(-1), -2, 60]), ["buy 2", "quantity 60"]);
+  assert.deepEqual(await minimizedReportOperations([...Array(40).fill(-1), -2, 60]), [
+    "buy 2",
+    "quantity 60",
+  ]);
 });
 
 test("the minimized history for overselling keeps the orders that used up the stock, and shows an inferred restock", async () => {
-  assert.deepEqual(await proofOf([-90, 10, -6, -5]), ["quantity 10", "buy 6", "buy 5"]);
+  assert.deepEqual(await minimizedReportOperations([-90, 10, -6, -5]), ["quantity 10", "buy 6", "buy 5"]);
   const restock = { when: 0, to: 100 };
-  assert.deepEqual(await proofOf([-100, -5, 100], { restock }), [
+  assert.deepEqual(await minimizedReportOperations([-100, -5, 100], { restock }), [
     "buy 100",
     "restock",
     "buy 5",
@@ -245,7 +252,7 @@ test("the minimized history for overselling keeps the orders that used up the st
 });
 
 test("after an incomplete history is minimized, the report still states the maxPerOrder limit that was exceeded", async () => {
-  const source = Readable.from([`{"complete":false,"rules":{"maxPerOrder":1}}\n${order}\n${read}`]);
+  const source = Readable.from([`{"complete":false,"rules":{"maxPerOrder":1}}\n${orderLine}\n${readLine}`]);
   const text = formatVerdict(await verifyHistory(source, { smallest: true }));
   assert.match(text, /reduced to 1 operation:\n {2}The market's rules: maxPerOrder 1\n\nquantity-limit/);
 });
@@ -253,13 +260,13 @@ test("after an incomplete history is minimized, the report still states the maxP
 longTest(
   "a linearizability search that gives up causes exit code 1 if the user requested the search, and otherwise only a note",
   async () => {
-    const result = await verifyHistory(Readable.from([order]), { linearizable: true });
+    const result = await verifyHistory(Readable.from([orderLine]), { linearizable: true });
     assert(result.kind === "ok" && result.linearizable !== undefined);
     assert.equal(verdictExitCode(result), 0);
-    const asked = await verifyHistory(Readable.from([busy()]), { linearizable: true });
+    const asked = await verifyHistory(Readable.from([historyTooHardToSearch()]), { linearizable: true });
     assert(asked.kind === "undecided");
     assert.equal(verdictExitCode(asked), 1);
-    const unasked = await verifyHistory(Readable.from([busy()]));
+    const unasked = await verifyHistory(Readable.from([historyTooHardToSearch()]));
     assert(unasked.kind === "ok");
     assert.match(
       formatVerdict(unasked),
@@ -272,7 +279,7 @@ longTest(
  * A history that is too hard to search: hundreds of orders with unknown outcome, and a refusal for which too many
  * subsets of those orders would have to be tried.
  */
-function busy(): string {
+function historyTooHardToSearch(): string {
   const lost = Array.from({ length: 300 }, (_, i) => {
     const asked = {
       client: i,
@@ -286,5 +293,5 @@ function busy(): string {
   const asked = { client: 1, op: "order", item: "FishCo", side: "buy", quantity: 9_999, key: "odd" };
   const refusal = { ...asked, start: 5, end: 6, status: 409, position: 9, reason: "insufficient-stock" };
   const told = { ...refusal, value: { quantity: 101 } };
-  return [header, ...lost.map((one) => JSON.stringify(one)), JSON.stringify(told)].join("\n");
+  return [headerLine, ...lost.map((one) => JSON.stringify(one)), JSON.stringify(told)].join("\n");
 }

@@ -9,16 +9,22 @@
 import { createReadStream } from "node:fs";
 import type { Readable } from "node:stream";
 import { checkByPosition } from "./by-position.ts";
-import { explain } from "./explanation.ts";
+import { explainContradiction } from "./explanation.ts";
 import { type HistoryHeader, type Operation, placesOrder, type Recording } from "./history.ts";
 import { checkLinearizable, type ItemVerdict, type LinearizableVerdict } from "./linearizable.ts";
 import { minimizeViolation } from "./minimize.ts";
-import { parseLine } from "./parse-line.ts";
+import { parseHistoryLine } from "./parse-line.ts";
 import { plural } from "./plural.ts";
-import { proofText } from "./proof-text.ts";
-import { accountForRestocks, restockFault } from "./restocks.ts";
-import { timeline } from "./timeline.ts";
-import { type Counts, countOf, rules, type Verdict, type Violation } from "./verdict.ts";
+import { describeMinimizedHistory } from "./proof-text.ts";
+import { accountForRestocks, findRestockRuleError } from "./restocks.ts";
+import { drawTimeline } from "./timeline.ts";
+import {
+  checkerRules,
+  countOperations,
+  type OperationCounts,
+  type Verdict,
+  type Violation,
+} from "./verdict.ts";
 
 export interface BadLine {
   /** The line number, from 1. */
@@ -38,7 +44,7 @@ export interface SearchReport {
  * No violation was found, but nothing is proved either: the requested linearizability search reached its limit
  * (`undecided`), or no order was answered (`inconclusive`).
  */
-type NoVerdict = { readonly kind: "undecided" | "inconclusive" } & Counts;
+type NoVerdict = { readonly kind: "undecided" | "inconclusive" } & OperationCounts;
 
 export type VerifyResult =
   | ((Verdict | NoVerdict) & {
@@ -64,11 +70,11 @@ export interface VerifyOptions {
 }
 
 /** The maximum number of invalid lines that are listed. Further ones are only counted. */
-const badLinesMax = 20;
+const maxListedBadLines = 20;
 /** The linearizability search runs without being requested on histories of up to this many operations. */
 const autoSearchOperationsMax = 20_000;
 /** How many violations found by the linearizability search are described in full. Further ones are only counted. */
-const contradictionsMax = 10;
+const maxDescribedContradictions = 10;
 
 /** Read and check a history. Rejects only if the source cannot be read. */
 export async function verifyHistory(
@@ -82,39 +88,41 @@ export async function verifyHistory(
   let badLinesTotal = 0;
   let line = 0;
   const bad = (reason: string): void => {
-    if (badLinesTotal++ < badLinesMax) badLines.push({ line, reason });
+    if (badLinesTotal++ < maxListedBadLines) badLines.push({ line, reason });
   };
-  await eachLine(input, (written) => {
+  await forEachLine(input, (written) => {
     // Some editors add a byte order mark, or lines that contain only white space.
     const text = line++ === 0 && written.startsWith("\ufeff") ? written.slice(1) : written;
     if (!text.startsWith("{") && text.trim() === "") return;
-    const parsed = parseLine(text, header.positions !== false);
+    const parsed = parseHistoryLine(text, header.positions !== false);
     if (parsed.kind === "bad") bad(parsed.reason);
     else if (parsed.kind === "operation") operations.push(parsed.operation);
     else if (operations.length > 0) bad("a header that is not the first line");
     else {
       header = parsed.header;
-      const fault = restockFault(header);
+      const fault = findRestockRuleError(header);
       if (fault !== undefined) bad(fault);
     }
   });
   if (badLinesTotal > 0) return { kind: "unreadable", badLines, badLinesTotal };
-  return judge({ header, operations }, options);
+  return runCheckers({ header, operations }, options);
 }
 
-function judge(history: Recording, options: VerifyOptions): VerifyResult {
+function runCheckers(history: Recording, options: VerifyOptions): VerifyResult {
   const { byPosition, searched, unexplained, restocked } = accountForRestocks(history);
   const hasPositions = history.header.positions !== false;
-  const verdict: Verdict = hasPositions ? checkByPosition(byPosition) : { kind: "ok", ...countOf(history) };
+  const verdict: Verdict = hasPositions
+    ? checkByPosition(byPosition)
+    : { kind: "ok", ...countOperations(history) };
   const violations = verdict.kind === "ok" ? [] : [...verdict.violations];
-  const pictures = violations.map((violation) => timeline(history, violation.operations));
+  const pictures = violations.map((violation) => drawTimeline(history, violation.operations));
   let violationsTotal = verdict.kind === "ok" ? 0 : verdict.violationsTotal;
   const asked = options.linearizable === true || !hasPositions;
   const search =
     asked || history.operations.length <= autoSearchOperationsMax ? checkLinearizable(searched) : undefined;
-  for (const contradiction of search?.contradictions.slice(0, contradictionsMax) ?? []) {
+  for (const contradiction of search?.contradictions.slice(0, maxDescribedContradictions) ?? []) {
     violations.push(contradiction.violation);
-    pictures.push(explain(searched, contradiction));
+    pictures.push(explainContradiction(searched, contradiction));
   }
   violationsTotal += search?.contradictions.length ?? 0;
   const inexact = search === undefined ? restocked : unexplained;
@@ -145,7 +153,7 @@ function isAnsweredOrder(operation: Operation): boolean {
 /**
  * Calls `take` for each line of the input. Node's `readline` is avoided because it is slower than parsing the lines.
  */
-async function eachLine(input: Readable, take: (line: string) => void): Promise<void> {
+async function forEachLine(input: Readable, take: (line: string) => void): Promise<void> {
   let rest = "";
   for await (const chunk of input.setEncoding("utf8")) {
     const text = rest + (chunk as string);
@@ -167,35 +175,35 @@ export function formatVerdict(result: VerifyResult): string {
       return [`not a history: ${plural(result.badLinesTotal, "bad line")}`, ...told, ""].join("\n");
     }
     case "inconclusive":
-      return `${summary(result)}\nNo order was placed, and none was refused for its item, so the history shows nothing about orders. Record one in which the market answers orders.\n`;
+      return `${formatSummary(result)}\nNo order was placed, and none was refused for its item, so the history shows nothing about orders. Record one in which the market answers orders.\n`;
     case "undecided":
     case "ok": {
       const { complete, inexact, linearizable } = result;
       const except =
         inexact === undefined ? "" : ` except where restocks may have changed them: ${inexact.join(", ")}`;
-      return `${summary(result)}${complete ? `, values exact${except}` : ""}\n${searchText(linearizable)}`;
+      return `${formatSummary(result)}${complete ? `, values exact${except}` : ""}\n${formatSearchReport(linearizable)}`;
     }
     case "illegal": {
       const { violations, pictures, smallest } = result;
       const told =
         smallest === undefined
           ? violations.map((violation, at) => formatViolation(violation, pictures[at]))
-          : formatWithProof(smallest, violations);
+          : formatMinimizedViolation(smallest, violations);
       return [
         `ILLEGAL: ${plural(result.violationsTotal, "violation")} in ${plural(result.operations, "operation")}`,
         ...told,
-        searchText(result.linearizable),
+        formatSearchReport(result.linearizable),
       ].join("\n\n");
     }
   }
 }
 
-function summary(result: { readonly kind: string } & Counts): string {
+function formatSummary(result: { readonly kind: string } & OperationCounts): string {
   const { kind, operations, orders, refused, unknown, reads, queries, lists, items } = result;
-  return `${kind}: ${plural(operations, "operation")} (${plural(orders, "order")}, ${refused} refused, ${unknown} of unknown outcome, ${plural(reads, "read")}, ${plural(queries, "query", "queries")}, ${plural(lists, "list")}${otherCountsText(result)}) on ${plural(items, "item")}`;
+  return `${kind}: ${plural(operations, "operation")} (${plural(orders, "order")}, ${refused} refused, ${unknown} of unknown outcome, ${plural(reads, "read")}, ${plural(queries, "query", "queries")}, ${plural(lists, "list")}${formatOtherCounts(result)}) on ${plural(items, "item")}`;
 }
 
-function otherCountsText({ cancellations, changes, holds }: Counts): string {
+function formatOtherCounts({ cancellations, changes, holds }: OperationCounts): string {
   const ofHolds = holds === 0 ? "" : `, ${plural(holds, "request")} about holds`;
   const ofOthers =
     cancellations + changes === 0
@@ -204,7 +212,7 @@ function otherCountsText({ cancellations, changes, holds }: Counts): string {
   return ofOthers + ofHolds;
 }
 
-function searchText(report: SearchReport | undefined): string {
+function formatSearchReport(report: SearchReport | undefined): string {
   if (report === undefined) return "not searched for a linearization: add --linearizable to search\n";
   const undecided = report.items.filter(({ kind }) => kind === "undecided");
   const configurations = report.items.reduce((sum, item) => sum + item.configurations, 0);
@@ -216,27 +224,27 @@ function searchText(report: SearchReport | undefined): string {
 }
 
 function formatViolation({ rule, message }: Violation, picture = ""): string {
-  return `${rule}: ${message}\n  (broken rule: ${rules[rule]})\n${picture}`;
+  return `${rule}: ${message}\n  (broken rule: ${checkerRules[rule]})\n${picture}`;
 }
 
 /**
  * Formats the first violation with its minimized history and a timeline. The other violations get one line each,
  * because they often have the same cause.
  */
-function formatWithProof(smallest: Recording, violations: readonly Violation[]): string[] {
+function formatMinimizedViolation(smallest: Recording, violations: readonly Violation[]): string[] {
   const [first, ...others] = violations;
   if (first === undefined) return [];
-  const { premises, violation, picture } = proofText(smallest, first);
+  const { premises, violation, picture } = describeMinimizedHistory(smallest, first);
   return [
     [`The first violation, reduced to ${plural(smallest.operations.length, "operation")}:`, ...premises].join(
       "\n  ",
     ),
     formatViolation(violation, picture),
-    ...(others.length === 0 ? [] : [["Others:", ...others.map(lineOf)].join("\n")]),
+    ...(others.length === 0 ? [] : [["Others:", ...others.map(formatViolationLine)].join("\n")]),
   ];
 }
 
-const lineOf = ({ rule, message }: Violation): string => `  ${rule}: ${message}`;
+const formatViolationLine = ({ rule, message }: Violation): string => `  ${rule}: ${message}`;
 
 /**
  * The exit code of `bazaar verify`: 0 for ok, 3 for illegal, and 1 if the history is unreadable, undecided or

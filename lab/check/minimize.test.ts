@@ -4,16 +4,16 @@ import { integerBetween, seededRandom } from "../../src/lib/random.ts";
 import { checkByPosition } from "./by-position.ts";
 import type { Operation, Recording } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
-import { minimize, minimizeViolation } from "./minimize.ts";
-import { generate } from "./random-history.test-support.ts";
+import { minimizeHistory, minimizeViolation } from "./minimize.ts";
+import { generateRandomHistory } from "./random-history.test-support.ts";
 
-const seeds = process.env.BAZAAR_TEST_DEPTH === "full" ? 60 : 12;
+const seedCount = process.env.BAZAAR_TEST_DEPTH === "full" ? 60 : 12;
 
 /**
  * Returns the checker rules that a history violates. Gaps in the order numbers are ignored, because the minimizer
  * creates them by removing orders.
  */
-function faults(recording: Recording): string[] {
+function violatedRules(recording: Recording): string[] {
   const positions = checkByPosition(recording);
   const rules = positions.kind === "ok" ? [] : positions.violations.map(({ rule }) => rule);
   const search = checkLinearizable(recording, { configurationsMax: 100_000 }).kind;
@@ -28,19 +28,19 @@ for (const unrecorded of [0, 0.3]) {
   test(`minimizing a legal ${what} history never makes it illegal`, () => {
     let tried = 0;
     let shrunk = 0;
-    for (let seed = 0; seed < seeds; seed++) {
+    for (let seed = 0; seed < seedCount; seed++) {
       const random = seededRandom(seed);
-      const recording = generate(random, { operations: 60, unknown: 0.1, unrecorded });
+      const recording = generateRandomHistory(random, { operations: 60, unknown: 0.1, unrecorded });
       // The predicate accepts candidates at random, so that every way of removing operations is exercised.
-      const result = minimize(recording, (candidate) => {
+      const result = minimizeHistory(recording, (candidate) => {
         tried++;
-        assert.deepEqual(faults(candidate), [], `seed ${seed}`);
+        assert.deepEqual(violatedRules(candidate), [], `seed ${seed}`);
         const weakened = recording.header.complete && !candidate.header.complete;
         return !weakened && random() < 0.1;
       });
       if (result.operations.length < recording.operations.length) shrunk++;
     }
-    assert(tried > 30 * seeds && shrunk > 0.8 * seeds, `${tried} tried, ${shrunk} made smaller`);
+    assert(tried > 30 * seedCount && shrunk > 0.8 * seedCount, `${tried} tried, ${shrunk} made smaller`);
   });
 }
 
@@ -48,7 +48,11 @@ test("a history with one wrong answer among hundreds of operations is minimized 
   let told = 0;
   for (let seed = 0; seed < 60; seed++) {
     const random = seededRandom(seed);
-    const { header, operations } = generate(random, { operations: 400, unknown: 0.05, unrecorded: 0 });
+    const { header, operations } = generateRandomHistory(random, {
+      operations: 400,
+      unknown: 0.05,
+      unrecorded: 0,
+    });
     const reads = operations.filter(({ op }) => op === "read");
     const read = reads[integerBetween(random, 0, reads.length - 1)] as Operation;
     const lie = { ...read, value: { ...read.value, volume: Number(read.value?.volume) + 1 } };
@@ -58,7 +62,7 @@ test("a history with one wrong answer among hundreds of operations is minimized 
     if (checkLinearizable(history).kind !== "illegal") continue;
     told++;
     const small = minimizeViolation(history, { rule: "linearizable", message: "", operations: [] });
-    assert.deepEqual(faults(small).slice(-1), ["linearizable"]);
+    assert.deepEqual(violatedRules(small).slice(-1), ["linearizable"]);
     assert(small.operations.length <= 60, `seed ${seed}: ${small.operations.length} operations`);
   }
   assert(told >= 20, `${told} told`);

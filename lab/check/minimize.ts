@@ -23,12 +23,12 @@ import {
   isWrite,
   type Operation,
   type Recording,
-  sharesOf,
+  splitIntoItemShares,
   splitListRows,
-  unitsOf as stockUnitsOf,
+  availableUnitsDelta as stockUnitsOf,
 } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
-import { readRequests } from "./requests.ts";
+import { mergeRequests } from "./requests.ts";
 import type { Violation } from "./verdict.ts";
 
 /** Whether a candidate history still shows the violation that is being minimized. */
@@ -47,16 +47,16 @@ interface OperationGroup {
 }
 
 /** The most candidate histories that the minimizer tries. It then returns the smallest illegal one so far. */
-const trialsMax = 4_000;
+const maxCandidateHistories = 4_000;
 
 /**
  * The most states that the linearizability search explores per item of a candidate history. A candidate that needs more
  * is too large to be useful.
  */
-const configurationsMax = 20_000;
+const maxSearchConfigurations = 20_000;
 
 /**
- * The most writes that `withCause` puts back into a minimized history while looking for a read that confirms its
+ * The most writes that `restoreCausingWrites` puts back into a minimized history while looking for a read that confirms its
  * initial state.
  */
 const restoredWritesMax = 20;
@@ -65,11 +65,11 @@ const restoredWritesMax = 20;
 export function minimizeViolation(recording: Recording, { rule }: Violation): Recording {
   const orders = ({ operations }: Recording): number => operations.filter(({ op }) => op === "order").length;
   const all = orders(recording);
-  return minimize(recording, (candidate) => {
+  return minimizeHistory(recording, (candidate) => {
     // Removing an order creates a gap in the order numbers, so a gap proves something only if all orders are kept.
     if (rule === "number-gap" && candidate.header.complete && orders(candidate) < all) return false;
     if (rule === "linearizable")
-      return checkLinearizable(candidate, { configurationsMax }).kind === "illegal";
+      return checkLinearizable(candidate, { configurationsMax: maxSearchConfigurations }).kind === "illegal";
     const verdict = checkByPosition(candidate);
     return verdict.kind === "illegal" && verdict.violations.some((violation) => violation.rule === rule);
   });
@@ -79,10 +79,10 @@ export function minimizeViolation(recording: Recording, { rule }: Violation): Re
  * Removes operations from `recording` for as long as the predicate `faulty` stays true, trying at most `trials`
  * candidates. `faulty` must be true of `recording` itself.
  */
-export function minimize(
+export function minimizeHistory(
   recording: Recording,
   faulty: ViolationPredicate,
-  trials: number = trialsMax,
+  trials: number = maxCandidateHistories,
 ): Recording {
   let left = trials;
   const judge = (candidate: Recording | undefined): boolean =>
@@ -95,7 +95,9 @@ export function minimize(
     const units = groupOperations(recording.operations);
     best = {
       header,
-      operations: linesOf(deltaDebug(units, (kept) => judge({ header, operations: linesOf(kept) }))),
+      operations: flattenGroups(
+        deltaDebug(units, (kept) => judge({ header, operations: flattenGroups(kept) })),
+      ),
     };
   } else {
     const ofItems = withFewerItems(recording, judge);
@@ -104,7 +106,7 @@ export function minimize(
       size = best.operations.length;
       best = withFewerOperations(best, judge);
     }
-    best = withCause(best, ofItems, faulty);
+    best = restoreCausingWrites(best, ofItems, faulty);
   }
   return withFewerRows(best, judge);
 }
@@ -126,14 +128,14 @@ function deltaDebug<T>(all: readonly T[], holds: (kept: readonly T[]) => boolean
   return kept;
 }
 
-function linesOf(units: readonly OperationGroup[]): Operation[] {
+function flattenGroups(units: readonly OperationGroup[]): Operation[] {
   return units.flatMap(({ lines }) => lines).sort((a, b) => a.start - b.start);
 }
 
 /** Collects the operations into groups that are kept or removed together, sorted by start time. */
 function groupOperations(operations: readonly Operation[]): OperationGroup[] {
   const byName = Map.groupBy(operations, (operation) => (isWrite(operation) && operation.key) || operation);
-  return mergeHoldGroups([...byName.values()].map(groupOf)).sort((a, b) => a.start - b.start);
+  return mergeHoldGroups([...byName.values()].map(toOperationGroup)).sort((a, b) => a.start - b.start);
 }
 
 function mergeHoldGroups(units: readonly OperationGroup[]): OperationGroup[] {
@@ -151,8 +153,8 @@ function mergeHoldGroups(units: readonly OperationGroup[]): OperationGroup[] {
   });
 }
 
-function groupOf(lines: readonly Operation[]): OperationGroup {
-  const [write] = readRequests({ header: { complete: false }, operations: lines }).writes;
+function toOperationGroup(lines: readonly Operation[]): OperationGroup {
+  const [write] = mergeRequests({ header: { complete: false }, operations: lines }).writes;
   const [{ start, end }] = lines as readonly [Operation];
   // A refusal changes nothing, and extending a hold changes no item.
   const outcome = write?.operation.op === "extend-hold" ? undefined : write?.outcome;
@@ -160,9 +162,9 @@ function groupOf(lines: readonly Operation[]): OperationGroup {
   return { lines, kind, start: write?.start ?? start, end: write?.end ?? end ?? Number.POSITIVE_INFINITY };
 }
 
-type Judge = (candidate: Recording | undefined) => boolean;
+type CandidatePredicate = (candidate: Recording | undefined) => boolean;
 
-function withFewerItems({ header, operations }: Recording, judge: Judge): Recording {
+function withFewerItems({ header, operations }: Recording, judge: CandidatePredicate): Recording {
   const initial = header.initial ?? [];
   const only = (kept: readonly InitialItem[]): Recording => {
     const names = new Set(kept.map(({ item }) => item));
@@ -182,14 +184,14 @@ function withFewerItems({ header, operations }: Recording, judge: Judge): Record
   return kept.length === initial.length ? { header, operations } : only(kept);
 }
 
-function withFewerOperations(recording: Recording, judge: Judge): Recording {
+function withFewerOperations(recording: Recording, judge: CandidatePredicate): Recording {
   const units = groupOperations(recording.operations);
   const observations = units.filter(({ kind }) => kind === "observation");
   const writes = units.filter(({ kind }) => kind !== "observation");
   // The latest observations are removed first, so that the first wrong answer remains. Later ones may only be its
   // consequences.
   const seen = deltaDebug(observations.toReversed(), (kept) => {
-    return judge({ ...recording, operations: linesOf([...writes, ...kept]) });
+    return judge({ ...recording, operations: flattenGroups([...writes, ...kept]) });
   });
   const without = (kept: readonly OperationGroup[]): Recording | undefined => {
     const dropped = new Set(writes);
@@ -205,7 +207,7 @@ function withFewerOperations(recording: Recording, judge: Judge): Recording {
  * `whole`, including refused ones, are put back, the latest first, until a read confirms the initial state. The last
  * write that was acknowledged before the wrong answer is always put back.
  */
-function withCause(small: Recording, whole: Recording, faulty: ViolationPredicate): Recording {
+function restoreCausingWrites(small: Recording, whole: Recording, faulty: ViolationPredicate): Recording {
   const units = groupOperations(whole.operations);
   const needed = new Set(small.operations);
   const kept = new Set(units.filter(({ lines }) => lines.some((line) => needed.has(line))));
@@ -234,7 +236,7 @@ function withCause(small: Recording, whole: Recording, faulty: ViolationPredicat
     unconfirmed ??= candidate;
     const read = reads.findLast(({ end }) => end < from);
     const confirmed = read !== undefined && next.start < read.start ? keptWith(read) : undefined;
-    if (read !== undefined && confirmed !== undefined && showsInitial(read, confirmed.header))
+    if (read !== undefined && confirmed !== undefined && confirmsInitialState(read, confirmed.header))
       return confirmed;
     kept.add(next);
   }
@@ -244,7 +246,7 @@ function withCause(small: Recording, whole: Recording, faulty: ViolationPredicat
   return keptWith() ?? small;
 }
 
-function showsInitial({ lines }: OperationGroup, { initial = [] }: HistoryHeader): boolean {
+function confirmsInitialState({ lines }: OperationGroup, { initial = [] }: HistoryHeader): boolean {
   const shown = lines.flatMap((line) => [line, ...splitListRows(line)]);
   return initial.every(({ item, quantity }) =>
     shown.some((one) => one.item === item && one.value?.quantity === quantity),
@@ -257,7 +259,7 @@ function withoutWrites(
   dropped: readonly OperationGroup[],
   kept: readonly OperationGroup[],
 ): Recording | undefined {
-  const spans = spansOf(kept);
+  const spans = timeSpansByItem(kept);
   const numbers = new Set(
     kept.flatMap(({ lines }) => lines.flatMap(({ op, number }) => (op === "query" ? [number] : []))),
   );
@@ -266,7 +268,7 @@ function withoutWrites(
     const [write] = unit.lines as [Operation];
     if (write.linked !== undefined) return undefined;
     if (unit.lines.some(({ number }) => number !== undefined && numbers.has(number))) return undefined;
-    for (const share of sharesOf(write)) {
+    for (const share of splitIntoItemShares(write)) {
       const span = spans.get(share.item);
       if (span === undefined || unit.start > span.last) continue;
       // A hold cannot be folded into the initial state, because the time of its expiry is unknown.
@@ -274,15 +276,15 @@ function withoutWrites(
       if (unit.kind === "unknown" || isOfHold || unit.end >= span.first) return undefined;
       const before = initial.get(share.item);
       if (before === undefined) continue;
-      const after = itemAfter(before, write, share);
+      const after = applyWriteToInitialItem(before, write, share);
       if (after.quantity < 0) return undefined;
       initial.set(share.item, after);
     }
   }
-  return { header: { ...header, initial: [...initial.values()] }, operations: linesOf(kept) };
+  return { header: { ...header, initial: [...initial.values()] }, operations: flattenGroups(kept) };
 }
 
-function itemAfter(before: InitialItem, write: Operation, share: ItemShare): InitialItem {
+function applyWriteToInitialItem(before: InitialItem, write: Operation, share: ItemShare): InitialItem {
   const quantity = before.quantity + stockUnitsOf(write, share);
   if (write.op === "order") return { ...before, quantity, volume: before.volume + (share.quantity ?? 0) };
   // If price changes were concurrent, the final price is unknown. Omit it, so that the checkers adopt the first price
@@ -291,17 +293,17 @@ function itemAfter(before: InitialItem, write: Operation, share: ItemShare): Ini
   return { ...(write.priceMinor === undefined ? before : unpriced), quantity };
 }
 
-interface Span {
+interface TimeSpan {
   readonly first: number;
   /** The latest end time among the operations that are known to have ended. */
   readonly last: number;
 }
 
 /** For each item, the first start and last end of the remaining operations. */
-function spansOf(units: readonly OperationGroup[]): Map<string, Span> {
-  const spans = new Map<string, Span>();
+function timeSpansByItem(units: readonly OperationGroup[]): Map<string, TimeSpan> {
+  const spans = new Map<string, TimeSpan>();
   for (const { lines, start, end } of units) {
-    for (const { item } of lines.flatMap((line) => [...sharesOf(line), ...(line.rows ?? [])])) {
+    for (const { item } of lines.flatMap((line) => [...splitIntoItemShares(line), ...(line.rows ?? [])])) {
       const { first, last } = spans.get(item) ?? { first: start, last: Number.NEGATIVE_INFINITY };
       const ended = Number.isFinite(end) ? end : last;
       spans.set(item, { first: Math.min(first, start), last: Math.max(last, ended) });
@@ -311,7 +313,7 @@ function spansOf(units: readonly OperationGroup[]): Map<string, Span> {
 }
 
 /** Removes the rows of "list" operations that the violation does not need. */
-function withFewerRows(recording: Recording, judge: Judge): Recording {
+function withFewerRows(recording: Recording, judge: CandidatePredicate): Recording {
   let best = recording;
   recording.operations.forEach((list, at) => {
     if (list.rows === undefined) return;

@@ -7,16 +7,21 @@
  * have led to.
  */
 import { Cursor } from "./cursor.ts";
-import { endOf, type Operation, positionOf } from "./history.ts";
-import type { Requests } from "./requests.ts";
-import { type Call, callsOf, isObservation, type SequentialObject } from "./sequential-object.ts";
-import type { Findings } from "./verdict.ts";
+import { endTimeOf, type Operation, positionOf } from "./history.ts";
+import type { MergedRequests } from "./requests.ts";
+import {
+  collectCheckableCalls,
+  isObservation,
+  type ObjectCall,
+  type SequentialObject,
+} from "./sequential-object.ts";
+import type { ViolationCollector } from "./verdict.ts";
 
 /** If more states than this are possible, the replay stops without a verdict, rather than risk a false violation. */
-const statesMax = 1_024;
+const maxPossibleStates = 1_024;
 
-interface Checkpoint {
-  readonly call: Call;
+interface CallAtPosition {
+  readonly call: ObjectCall;
   readonly position: number;
   /** If `position` is not the call's own, the earlier answer that reported it. */
   readonly seen?: Operation | undefined;
@@ -29,14 +34,14 @@ interface Checkpoint {
 export function replayObject(
   object: SequentialObject,
   operations: readonly Operation[],
-  requests: Requests,
-  findings: Findings,
+  requests: MergedRequests,
+  findings: ViolationCollector,
 ): void {
   let states: readonly unknown[] = [object.initial];
   let lastWrite: Operation | undefined;
-  for (const { call, position, seen } of checkpointsOf(object, operations, requests)) {
-    const possible = withSpontaneousEvents(object, states, call.end);
-    if (possible.length > statesMax) return;
+  for (const { call, position, seen } of orderCallsByPosition(object, operations, requests)) {
+    const possible = addStatesAfterUnrequestedEvents(object, states, call.end);
+    if (possible.length > maxPossibleStates) return;
     const steps = possible.map((state) => object.step(state, call));
     states = steps.flatMap((step) => ("state" in step ? [step.state] : []));
     const [first] = steps;
@@ -49,20 +54,20 @@ export function replayObject(
   }
 }
 
-function checkpointsOf(
+function orderCallsByPosition(
   object: SequentialObject,
   operations: readonly Operation[],
-  requests: Requests,
-): readonly Checkpoint[] {
-  const { calls, unknownFrom } = callsOf(object, operations, requests);
-  const answers = new Cursor(operations.toSorted((a, b) => endOf(a) - endOf(b)));
+  requests: MergedRequests,
+): readonly CallAtPosition[] {
+  const { calls, unknownFrom } = collectCheckableCalls(object, operations, requests);
+  const answers = new Cursor(operations.toSorted((a, b) => endTimeOf(a) - endTimeOf(b)));
   let seen: Operation | undefined;
   const seeBefore = (time: number): number => {
-    for (const answer of answers.takeWhile((one) => endOf(one) < time))
+    for (const answer of answers.takeWhile((one) => endTimeOf(one) < time))
       if (positionOf(answer) > positionOf(seen)) seen = answer;
     return positionOf(seen);
   };
-  const checkpoints: Checkpoint[] = [];
+  const checkpoints: CallAtPosition[] = [];
   for (const call of calls) {
     const [position, floor] = [positionOf(call.operation), seeBefore(call.start)];
     if (position >= 0) checkpoints.push({ call, position });
@@ -70,13 +75,13 @@ function checkpointsOf(
       checkpoints.push({ call, position: floor, seen });
   }
   const known = seeBefore(unknownFrom);
-  const rank = ({ call }: Checkpoint): number => Number(isObservation(call));
+  const rank = ({ call }: CallAtPosition): number => Number(isObservation(call));
   return checkpoints
     .filter(({ position }) => position <= known)
     .sort((a, b) => a.position - b.position || rank(a) - rank(b));
 }
 
-function withSpontaneousEvents(
+function addStatesAfterUnrequestedEvents(
   object: SequentialObject,
   states: readonly unknown[],
   time: number,
@@ -85,7 +90,7 @@ function withSpontaneousEvents(
   const found = new Map(states.map((state) => [object.keyOf(state), state]));
   // The loop also visits the states that it adds.
   for (const state of found.values()) {
-    if (found.size > statesMax) break;
+    if (found.size > maxPossibleStates) break;
     for (const next of object.unrequested(state, time)) found.set(object.keyOf(next), next);
   }
   return [...found.values()];

@@ -5,19 +5,24 @@
  */
 import type { Operation } from "./history.ts";
 import { plural } from "./plural.ts";
-import type { Requests } from "./requests.ts";
-import { type Call, callsOf, isObservation, type SequentialObject } from "./sequential-object.ts";
+import type { MergedRequests } from "./requests.ts";
+import {
+  collectCheckableCalls,
+  isObservation,
+  type ObjectCall,
+  type SequentialObject,
+} from "./sequential-object.ts";
 
-interface Configuration {
+interface SearchConfiguration {
   readonly state: unknown;
   /** The calls that may be linearized next: each began before any other remaining call ended. */
-  readonly open: readonly Call[];
+  readonly open: readonly ObjectCall[];
   /** The index in `calls` of the first call that is neither linearized nor in `open`. */
   readonly next: number;
   readonly lastWrite?: Operation | undefined;
 }
 
-export type ObjectSearch = { readonly operations: number; readonly configurations: number } & (
+export type ObjectSearchResult = { readonly operations: number; readonly configurations: number } & (
   | { readonly kind: "ok" | "undecided" }
   | { readonly kind: "illegal"; readonly message: string; readonly culprits: readonly Operation[] }
 );
@@ -28,31 +33,32 @@ export type ObjectSearch = { readonly operations: number; readonly configuration
  */
 const configurationWeight = 20;
 
-const deadlineOf = (open: readonly Call[]): number => Math.min(...open.map(({ end }) => end));
-const linearizedCount = ({ next, open }: Configuration): number => next - open.length;
+const earliestEndTime = (open: readonly ObjectCall[]): number => Math.min(...open.map(({ end }) => end));
+const linearizedCount = ({ next, open }: SearchConfiguration): number => next - open.length;
 
 export function searchObject(
   object: SequentialObject,
   operations: readonly Operation[],
-  requests: Requests,
+  requests: MergedRequests,
   configurationsMax: number,
-): ObjectSearch {
-  const { calls, unknownFrom } = callsOf(object, operations, requests);
+): ObjectSearchResult {
+  const { calls, unknownFrom } = collectCheckableCalls(object, operations, requests);
   const indexes = new Map(calls.map((call, index) => [call, index]));
   const tried = new Set<string>();
   const counts = () => ({ operations: calls.length, configurations: tried.size });
-  let furthest: Configuration = { state: object.initial, open: [], next: 0 };
+  let furthest: SearchConfiguration = { state: object.initial, open: [], next: 0 };
   const stack = [furthest];
   for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
     const one = linearizeObservations(object, calls, top);
     const { state, open, next } = one;
-    if (deadlineOf(open) >= unknownFrom) return { kind: "ok", ...counts() };
+    if (earliestEndTime(open) >= unknownFrom) return { kind: "ok", ...counts() };
     if (tried.size * configurationWeight >= configurationsMax) return { kind: "undecided", ...counts() };
     const key = `${next} ${open.map((call) => indexes.get(call))} ${object.keyOf(state)}`;
     if (tried.has(key)) continue;
     tried.add(key);
     if (linearizedCount(one) > linearizedCount(furthest) || furthest.open.length === 0) furthest = one;
-    for (const after of object.unrequested(state, deadlineOf(open))) stack.push({ ...one, state: after });
+    for (const after of object.unrequested(state, earliestEndTime(open)))
+      stack.push({ ...one, state: after });
     // The write that was answered first is tried first.
     for (const call of open.filter((each) => !isObservation(each)).sort((a, b) => b.end - a.end)) {
       const step = object.step(state, call);
@@ -70,13 +76,18 @@ export function searchObject(
 /** Opens the calls that may now come next, and at once linearizes every read that matches the state. */
 function linearizeObservations(
   object: SequentialObject,
-  calls: readonly Call[],
-  one: Configuration,
-): Configuration {
-  const isLeft = (call: Call): boolean => !isObservation(call) || "fault" in object.step(one.state, call);
+  calls: readonly ObjectCall[],
+  one: SearchConfiguration,
+): SearchConfiguration {
+  const isLeft = (call: ObjectCall): boolean =>
+    !isObservation(call) || "fault" in object.step(one.state, call);
   const open = one.open.filter(isLeft);
   let { next } = one;
-  for (let call = calls[next]; call !== undefined && call.start <= deadlineOf(open); call = calls[++next])
+  for (
+    let call = calls[next];
+    call !== undefined && call.start <= earliestEndTime(open);
+    call = calls[++next]
+  )
     if (isLeft(call)) open.push(call);
   return { ...one, open, next };
 }

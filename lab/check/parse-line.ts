@@ -2,14 +2,14 @@
 import {
   type HistoryHeader,
   type HoldState,
-  insufficientStock,
+  insufficientStockReason,
   type Operation,
-  priceChanged,
-  quantityExceeded,
+  priceChangedReason,
+  quantityExceededReason,
 } from "./history.ts";
-import { linkedFault } from "./linked-history.ts";
+import { findLinkedFieldError } from "./linked-history.ts";
 
-export type Line =
+export type ParsedLine =
   | { readonly kind: "operation"; readonly operation: Operation }
   | { readonly kind: "header"; readonly header: HistoryHeader }
   | { readonly kind: "bad"; readonly reason: string };
@@ -28,32 +28,32 @@ function isNonNegativeInteger(value: unknown): value is number {
 type FieldType = readonly [accepts: (value: unknown) => boolean, description: string];
 type FieldTypes = readonly (readonly [name: string, kind: FieldType])[];
 
-const integer: FieldType = [isNonNegativeInteger, "a non-negative integer"];
-const signedInteger: FieldType = [Number.isSafeInteger, "an integer"];
-const text: FieldType = [(value) => typeof value === "string", "a string"];
-const flag: FieldType = [(value) => typeof value === "boolean", "true or false"];
-const value: FieldTypes = [
-  ["quantity", signedInteger],
-  ["volume", signedInteger],
-  ["priceMinor", signedInteger],
+const nonNegativeIntegerType: FieldType = [isNonNegativeInteger, "a non-negative integer"];
+const signedIntegerType: FieldType = [Number.isSafeInteger, "an integer"];
+const stringType: FieldType = [(value) => typeof value === "string", "a string"];
+const booleanType: FieldType = [(value) => typeof value === "boolean", "true or false"];
+const itemValueFields: FieldTypes = [
+  ["quantity", signedIntegerType],
+  ["volume", signedIntegerType],
+  ["priceMinor", signedIntegerType],
 ];
 
 const holdStates: readonly unknown[] = ["active", "confirmed", "released", "expired"] satisfies HoldState[];
 
 /** Fields of an operation that may be absent. */
 const optionalFields: FieldTypes = [
-  ["position", integer],
-  ["number", integer],
-  ["quantity", integer],
-  ["priceMinor", integer],
-  ["item", text],
-  ["key", text],
-  ["reason", text],
+  ["position", nonNegativeIntegerType],
+  ["number", nonNegativeIntegerType],
+  ["quantity", nonNegativeIntegerType],
+  ["priceMinor", nonNegativeIntegerType],
+  ["item", stringType],
+  ["key", stringType],
+  ["reason", stringType],
   ["side", [(side) => side === "buy" || side === "sell", "buy or sell"]],
-  ["delta", signedInteger],
-  ["cancelled", flag],
-  ["hold", text],
-  ["expiresIn", integer],
+  ["delta", signedIntegerType],
+  ["cancelled", booleanType],
+  ["hold", stringType],
+  ["expiresIn", nonNegativeIntegerType],
   ["state", [(state) => holdStates.includes(state), "active, confirmed, released or expired"]],
 ];
 
@@ -61,32 +61,32 @@ const optionalFields: FieldTypes = [
  * How to validate the fields that are arrays. `each` names an entry in error messages, `needs` lists an entry's
  * required fields, and `kinds` gives the types of all its fields.
  */
-const lists = {
-  rows: { each: "row", needs: ["item"], kinds: [["item", text], ...value] },
+const arrayFieldRules = {
+  rows: { each: "row", needs: ["item"], kinds: [["item", stringType], ...itemValueFields] },
   lines: {
     each: "line",
     needs: ["item", "quantity"],
     kinds: [
-      ["item", text],
+      ["item", stringType],
       ["quantity", [(quantity) => isNonNegativeInteger(quantity) && quantity > 0, "a positive integer"]],
-      ["priceMinor", integer],
-      ["limitMinor", integer],
+      ["priceMinor", nonNegativeIntegerType],
+      ["limitMinor", nonNegativeIntegerType],
     ],
   },
   initial: {
     each: "item",
     needs: ["item", "quantity", "volume"],
     kinds: [
-      ["item", text],
-      ["quantity", integer],
-      ["volume", integer],
-      ["priceMinor", integer],
+      ["item", stringType],
+      ["quantity", nonNegativeIntegerType],
+      ["volume", nonNegativeIntegerType],
+      ["priceMinor", nonNegativeIntegerType],
     ],
   },
 } as const satisfies Record<string, { each: string; needs: readonly string[]; kinds: FieldTypes }>;
 
 /** Returns an error message for the first field with a wrong type, or `undefined` if there is none. */
-function fieldTypeFault(fields: Fields, kinds: FieldTypes, where = ""): string | undefined {
+function findFieldTypeError(fields: Fields, kinds: FieldTypes, where = ""): string | undefined {
   for (const [name, [accepts, description]] of kinds) {
     if (fields[name] !== undefined && !accepts(fields[name]))
       return `${where}"${name}" must be ${description}`;
@@ -94,28 +94,28 @@ function fieldTypeFault(fields: Fields, kinds: FieldTypes, where = ""): string |
   return undefined;
 }
 
-function objectFault(fields: Fields, name: string, kinds: FieldTypes): string | undefined {
+function findObjectFieldError(fields: Fields, name: string, kinds: FieldTypes): string | undefined {
   const inner = fields[name];
   if (inner === undefined) return undefined;
-  return isObject(inner) ? fieldTypeFault(inner, kinds, `"${name}": `) : `"${name}" must be an object`;
+  return isObject(inner) ? findFieldTypeError(inner, kinds, `"${name}": `) : `"${name}" must be an object`;
 }
 
-function listFault(fields: Fields, name: keyof typeof lists): string | undefined {
+function findArrayFieldError(fields: Fields, name: keyof typeof arrayFieldRules): string | undefined {
   const entries = fields[name];
   if (entries === undefined) return undefined;
   if (!Array.isArray(entries)) return `"${name}" must be a list`;
-  const { each, needs, kinds } = lists[name];
+  const { each, needs, kinds } = arrayFieldRules[name];
   for (const entry of entries as readonly unknown[]) {
     const missing = isObject(entry) ? needs.find((need) => entry[need] === undefined) : needs[0];
     if (missing !== undefined) return `"${name}" needs each ${each}'s "${missing}"`;
-    const fault = fieldTypeFault(entry as Fields, kinds, `"${name}": `);
+    const fault = findFieldTypeError(entry as Fields, kinds, `"${name}": `);
     if (fault !== undefined) return fault;
   }
   return undefined;
 }
 
 /** The first error in the fields that all operations have, or `undefined`. */
-function commonFault({ client, start, end, status }: Fields): string | undefined {
+function findCommonFieldError({ client, start, end, status }: Fields): string | undefined {
   if (!isNonNegativeInteger(client)) return `"client" must be a non-negative integer`;
   if (!isNonNegativeInteger(start)) return `"start" must be a non-negative integer (nanoseconds)`;
   if (end !== null && !isNonNegativeInteger(end))
@@ -144,10 +144,14 @@ const operationNames = new Map<unknown, string>([
 ] satisfies [Operation["op"], string][]);
 
 /** The refusal reasons that blame one item, which the history line must then name. */
-const singleItemReasons: readonly unknown[] = [insufficientStock, quantityExceeded, priceChanged];
+const singleItemReasons: readonly unknown[] = [
+  insufficientStockReason,
+  quantityExceededReason,
+  priceChangedReason,
+];
 
 /** The first error in the fields that this kind of operation needs, or `undefined`. */
-function kindFault(line: Fields, positions: boolean): string | undefined {
+function findOperationKindError(line: Fields, positions: boolean): string | undefined {
   const { op, status, item, lines, rows, quantity, reason } = line;
   const subject = operationNames.get(op);
   if (subject === undefined) return `"op" must be one of ${[...operationNames.keys()].join(", ")}`;
@@ -188,19 +192,19 @@ function kindFault(line: Fields, positions: boolean): string | undefined {
   return `${op === "list" ? `a list with "rows"` : `${subject} that was answered`} needs its "position"`;
 }
 
-function headerOf(line: Fields): Line {
+function parseHeader(line: Fields): ParsedLine {
   const fault =
-    fieldTypeFault(line, [
-      ["complete", flag],
-      ["positions", flag],
+    findFieldTypeError(line, [
+      ["complete", booleanType],
+      ["positions", booleanType],
     ]) ??
-    objectFault(line, "rules", [
-      ["maxQuantity", integer],
-      ["maxPerOrder", integer],
-      ["cancellationsNeedRoom", flag],
+    findObjectFieldError(line, "rules", [
+      ["maxQuantity", nonNegativeIntegerType],
+      ["maxPerOrder", nonNegativeIntegerType],
+      ["cancellationsNeedRoom", booleanType],
     ]) ??
-    listFault(line, "initial") ??
-    linkedFault("header", line.linked);
+    findArrayFieldError(line, "initial") ??
+    findLinkedFieldError("header", line.linked);
   if (fault !== undefined) return { kind: "bad", reason: fault };
   const { complete, positions, rules, initial, linked } = line;
   const header = {
@@ -221,7 +225,7 @@ function withoutNulls(fields: Fields): Fields {
  * Parses and validates one line of a history. Pass `positions` as false if the header says that operations have no log
  * positions.
  */
-export function parseLine(written: string, positions = true): Line {
+export function parseHistoryLine(written: string, positions = true): ParsedLine {
   let line: unknown;
   try {
     line = JSON.parse(written);
@@ -237,15 +241,15 @@ export function parseLine(written: string, positions = true): Line {
     line = { ...withoutNulls(line), ...isShown, ...("end" in line && { end, status }) };
   }
   const fields = line as Fields;
-  if ("complete" in fields) return headerOf(fields);
+  if ("complete" in fields) return parseHeader(fields);
   const fault =
-    commonFault(fields) ??
-    fieldTypeFault(fields, optionalFields) ??
-    objectFault(fields, "value", value) ??
-    listFault(fields, "rows") ??
-    listFault(fields, "lines") ??
-    linkedFault("operation", fields.linked) ??
-    kindFault(fields, positions);
+    findCommonFieldError(fields) ??
+    findFieldTypeError(fields, optionalFields) ??
+    findObjectFieldError(fields, "value", itemValueFields) ??
+    findArrayFieldError(fields, "rows") ??
+    findArrayFieldError(fields, "lines") ??
+    findLinkedFieldError("operation", fields.linked) ??
+    findOperationKindError(fields, positions);
   if (fault !== undefined) return { kind: "bad", reason: fault };
   return { kind: "operation", operation: fields as unknown as Operation };
 }

@@ -1,6 +1,6 @@
 /** Describes a minimized history, so that a reader can verify its violation by hand without the full recording. */
 import { checkByPosition } from "./by-position.ts";
-import { explain } from "./explanation.ts";
+import { explainContradiction } from "./explanation.ts";
 import type { HistoryHeader, Recording } from "./history.ts";
 import { type Contradiction, checkLinearizable } from "./linearizable.ts";
 import { describeFields } from "./timeline.ts";
@@ -12,7 +12,7 @@ import type { Violation } from "./verdict.ts";
  */
 const drawnOperationsMax = 40;
 
-interface ProofText {
+interface MinimizedHistoryText {
   /**
    * Lines of text with the header's assumptions: the initial stock, the limits, and whether the history is complete.
    */
@@ -22,28 +22,33 @@ interface ProofText {
 }
 
 /** Describes the minimized history `proof`. `original` is the violation as it was found in the full history. */
-export function proofText(proof: Recording, original: Violation): ProofText {
-  const found = findViolationInProof(proof, original) ?? { violation: original };
+export function describeMinimizedHistory(proof: Recording, original: Violation): MinimizedHistoryText {
+  const found = findViolationInMinimizedHistory(proof, original) ?? { violation: original };
   const { violation } = found;
   const { header, operations } = proof;
   const picture =
     operations.length > drawnOperationsMax
-      ? `${explain(proof, found)}\nOnly these operations are drawn. With --json, "smallest" has all ${operations.length}.`
-      : explain(proof, { ...found, violation: { ...violation, operations } });
-  return { premises: premisesOf(header), violation, picture };
+      ? `${explainContradiction(proof, found)}\nOnly these operations are drawn. With --json, "smallest" has all ${operations.length}.`
+      : explainContradiction(proof, { ...found, violation: { ...violation, operations } });
+  return { premises: describeHeaderAssumptions(header), violation, picture };
 }
 
 /**
  * Checks the minimized history again, because the original violation's message may name operations that were removed.
  */
-function findViolationInProof(proof: Recording, { rule }: Violation): Contradiction | undefined {
+function findViolationInMinimizedHistory(proof: Recording, { rule }: Violation): Contradiction | undefined {
   if (rule === "linearizable") return checkLinearizable(proof).contradictions[0];
   const verdict = checkByPosition(proof);
   const violation = verdict.kind === "ok" ? undefined : verdict.violations.find((one) => one.rule === rule);
   return violation && { violation };
 }
 
-function premisesOf({ complete, initial = [], linked, rules }: HistoryHeader): readonly string[] {
+function describeHeaderAssumptions({
+  complete,
+  initial = [],
+  linked,
+  rules,
+}: HistoryHeader): readonly string[] {
   const limits = describeFields(rules);
   return [
     ...initial.map(({ item, ...state }) => `${item} begins with ${describeFields(state).join(", ")}`),

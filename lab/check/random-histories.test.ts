@@ -10,16 +10,24 @@ import { isLinearizableByBruteForce } from "./brute-force.test-support.ts";
 import { checkByPosition } from "./by-position.ts";
 import type { HistoryHeader, Operation } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
-import { firstSeed, generate, type Plan, withMoreUnits } from "./random-history.test-support.ts";
-import type { Rule } from "./verdict.ts";
+import {
+  firstSeed,
+  generateRandomHistory,
+  type RandomHistoryPlan,
+  withMoreUnits,
+} from "./random-history.test-support.ts";
+import type { CheckerRule } from "./verdict.ts";
 
-const isFull = process.env.BAZAAR_TEST_DEPTH === "full";
+const isFullTestDepth = process.env.BAZAAR_TEST_DEPTH === "full";
 
 /**
  * Generates a few operations on one item. Their answers are sometimes slightly wrong, so that about half of the
  * histories are linearizable.
  */
-function guesses(random: Random, complete: boolean): { header: HistoryHeader; operations: Operation[] } {
+function generateNearlyLegalHistory(
+  random: Random,
+  complete: boolean,
+): { header: HistoryHeader; operations: Operation[] } {
   const between = (low: number, high: number): number => integerBetween(random, low, high);
   const initial = { item: "A", quantity: between(0, 4), volume: 0, priceMinor: 1 };
   const operations: Operation[] = [];
@@ -98,7 +106,7 @@ for (const complete of [true, false]) {
   test(`the linearizability search agrees with brute force on random ${complete ? "complete" : "incomplete"} histories`, () => {
     const seen = { explained: 0, impossible: 0 };
     for (let seed = 0; seed < 4_000; seed++) {
-      const { header, operations } = guesses(seededRandom(seed), complete);
+      const { header, operations } = generateNearlyLegalHistory(seededRandom(seed), complete);
       // A query for an order that nobody placed belongs to no item and is not checked here.
       const numbers = new Set(operations.flatMap(({ op, number }) => (op === "order" ? [number] : [])));
       const judged = operations.filter(({ op, number }) => op !== "query" || numbers.has(number));
@@ -115,7 +123,7 @@ for (const complete of [true, false]) {
   });
 }
 
-const plans: readonly (Plan & { readonly what: string })[] = [
+const generationPlans: readonly (RandomHistoryPlan & { readonly what: string })[] = [
   { what: "all outcomes are known", operations: 200, unknown: 0, unrecorded: 0 },
   { what: "some orders have an unknown outcome", operations: 200, unknown: 0.1, unrecorded: 0 },
   { what: "most orders have an unknown outcome", operations: 300, unknown: 0.6, unrecorded: 0 },
@@ -123,11 +131,11 @@ const plans: readonly (Plan & { readonly what: string })[] = [
   { what: "some operations are not recorded", operations: 200, unknown: 0.1, unrecorded: 0.4 },
 ];
 
-for (const plan of plans) {
+for (const plan of generationPlans) {
   test(`both checkers accept randomly generated legal histories: ${plan.what}`, () => {
     const from = firstSeed();
-    for (let seed = from; seed < from + (isFull ? 300 : 20); seed++) {
-      const history = generate(seededRandom(seed), plan);
+    for (let seed = from; seed < from + (isFullTestDepth ? 300 : 20); seed++) {
+      const history = generateRandomHistory(seededRandom(seed), plan);
       for (const verdict of [checkByPosition(history), checkLinearizable(history)])
         assert.equal(verdict.kind, "ok", `seed ${seed}: ${JSON.stringify(verdict, null, 1)}`);
     }
@@ -140,13 +148,17 @@ type Falsify = (operations: readonly Operation[], random: Random) => readonly Op
 const pick = <T>(random: Random, from: readonly T[]): T | undefined =>
   from[integerBetween(random, 0, Math.max(0, from.length - 1))];
 
-const step = (random: Random): number => (random() < 0.5 ? -1 : 1) * integerBetween(random, 1, 3);
+const randomSmallOffset = (random: Random): number =>
+  (random() < 0.5 ? -1 : 1) * integerBetween(random, 1, 3);
 
-const replaced = (operations: readonly Operation[], one: Operation, by: Partial<Operation>): Operation[] =>
-  operations.map((other) => (other === one ? { ...one, ...by } : other));
+const replaceOperation = (
+  operations: readonly Operation[],
+  one: Operation,
+  by: Partial<Operation>,
+): Operation[] => operations.map((other) => (other === one ? { ...one, ...by } : other));
 
 /** Builds a `Falsify` that overwrites fields of one random operation for which `change` returns new values. */
-const alter =
+const alterOneOperation =
   (change: (operation: Operation, random: Random) => Partial<Operation> | undefined): Falsify =>
   (operations, random) => {
     const changed = operations.map((operation) => [operation, change(operation, random)] as const);
@@ -155,13 +167,13 @@ const alter =
         random,
         changed.filter(([, to]) => to !== undefined),
       ) ?? [];
-    return operation && by && replaced(operations, operation, by);
+    return operation && by && replaceOperation(operations, operation, by);
   };
 
 /**
  * Builds a `Falsify` that picks two operations, one of which ended before the other began, and changes the later one.
  */
-const alterLater =
+const alterLaterOperation =
   (change: (earlier: Operation, later: Operation) => Partial<Operation> | undefined): Falsify =>
   (operations, random) => {
     const pairs = operations.flatMap((a) =>
@@ -171,11 +183,11 @@ const alterLater =
       }),
     );
     const pair = pick(random, pairs);
-    return pair && replaced(operations, pair.b, pair.by);
+    return pair && replaceOperation(operations, pair.b, pair.by);
   };
 
 /** Builds a `Falsify` that appends one operation, which `make` derives from a random existing one. */
-const add =
+const addDerivedOperation =
   (make: (operation: Operation) => Operation | undefined): Falsify =>
   (operations, random) => {
     const made = pick(
@@ -185,24 +197,28 @@ const add =
     return made && [...operations, made];
   };
 
-const isPlaced = ({ op, status }: Operation): boolean => op === "order" && status === 200;
+const isPlacedOrder = ({ op, status }: Operation): boolean => op === "order" && status === 200;
 const isRead = ({ op }: Operation): boolean => op === "read";
-const isFound = ({ op, status }: Operation): boolean => op === "query" && status === 200;
-const justBefore = ({ position }: Operation): Partial<Operation> => ({ position: Number(position) - 1 });
+const isSuccessfulQuery = ({ op, status }: Operation): boolean => op === "query" && status === 200;
+const positionJustBefore = ({ position }: Operation): Partial<Operation> => ({
+  position: Number(position) - 1,
+});
 
-const readLower: Falsify = (operations, random) => {
-  const orders = operations.filter(isPlaced);
-  const lower = alterLater((a, b) => {
+const moveReadBeforeSeenChange: Falsify = (operations, random) => {
+  const orders = operations.filter(isPlacedOrder);
+  const lower = alterLaterOperation((a, b) => {
     const change = orders.find(
       ({ item, position }) => item === b.item && Number(position) <= Number(a.position),
     );
-    return isRead(b) && a.status === 200 && a.op !== "query" && change ? justBefore(change) : undefined;
+    return isRead(b) && a.status === 200 && a.op !== "query" && change
+      ? positionJustBefore(change)
+      : undefined;
   });
   return lower(operations, random);
 };
 
-const swapped: Falsify = (operations, random) => {
-  const placed = operations.filter(isPlaced);
+const swapTwoOrders: Falsify = (operations, random) => {
+  const placed = operations.filter(isPlacedOrder);
   const a = pick(random, placed);
   const b = pick(
     random,
@@ -215,29 +231,32 @@ const swapped: Falsify = (operations, random) => {
   );
 };
 
-const cancelledByNobody: Falsify = (operations, random) => {
+const showUnrequestedCancellation: Falsify = (operations, random) => {
   const asked = new Set(operations.filter(({ op }) => op === "cancel").map(({ number }) => number));
-  return alter((query) => (isFound(query) && !asked.has(query.number) ? { cancelled: true } : undefined))(
-    operations,
-    random,
-  );
+  return alterOneOperation((query) =>
+    isSuccessfulQuery(query) && !asked.has(query.number) ? { cancelled: true } : undefined,
+  )(operations, random);
 };
 
-const changedRow = (fact: "quantity" | "volume"): Falsify =>
-  alter(({ rows }, random) => {
+const falsifyListRow = (fact: "quantity" | "volume"): Falsify =>
+  alterOneOperation(({ rows }, random) => {
     const [first, ...rest] = rows ?? [];
-    return first && { rows: [{ ...first, [fact]: Number(first[fact]) + step(random) }, ...rest] };
+    return (
+      first && { rows: [{ ...first, [fact]: Number(first[fact]) + randomSmallOffset(random) }, ...rest] }
+    );
   });
 
-const changedValue = (op: Operation["op"], fact: "quantity" | "volume"): Falsify =>
-  alter(({ op: kind, value, reason }, random) => {
+const falsifyReportedValue = (op: Operation["op"], fact: "quantity" | "volume"): Falsify =>
+  alterOneOperation(({ op: kind, value, reason }, random) => {
     const isTold =
       kind === op && value?.[fact] !== undefined && (op === "read" || reason === "insufficient-stock");
-    return isTold ? { value: { ...value, [fact]: Number(value[fact]) + step(random) } } : undefined;
+    return isTold
+      ? { value: { ...value, [fact]: Number(value[fact]) + randomSmallOffset(random) } }
+      : undefined;
   });
 
-const values: readonly Rule[] = ["value", "value-changed", "negative-stock"];
-const olderReads: readonly Rule[] = ["real-time-read", "backward-read"];
+const wrongValueRules: readonly CheckerRule[] = ["value", "value-changed", "negative-stock"];
+const staleReadRules: readonly CheckerRule[] = ["real-time-read", "backward-read"];
 
 /**
  * Ways to falsify a history. The position-based checker must report one of `rules`. `bySearch` is the minimum fraction
@@ -246,112 +265,135 @@ const olderReads: readonly Rule[] = ["real-time-read", "backward-read"];
  */
 const falsifications: Record<
   string,
-  { readonly falsify: Falsify; readonly rules?: readonly Rule[]; readonly bySearch?: number }
+  { readonly falsify: Falsify; readonly rules?: readonly CheckerRule[]; readonly bySearch?: number }
 > = {
   "a read before an order that was acknowledged": {
-    rules: olderReads,
-    falsify: alterLater((a, b) =>
-      isPlaced(a) && isRead(b) && a.item === b.item ? justBefore(a) : undefined,
+    rules: staleReadRules,
+    falsify: alterLaterOperation((a, b) =>
+      isPlacedOrder(a) && isRead(b) && a.item === b.item ? positionJustBefore(a) : undefined,
     ),
   },
   "a read before a read that had ended": {
-    rules: olderReads,
-    falsify: alterLater((a, b) => (isRead(a) && isRead(b) && a.item === b.item ? justBefore(a) : undefined)),
+    rules: staleReadRules,
+    falsify: alterLaterOperation((a, b) =>
+      isRead(a) && isRead(b) && a.item === b.item ? positionJustBefore(a) : undefined,
+    ),
   },
   "a read before a change below a state that was seen": {
-    rules: ["older-state", ...olderReads],
-    falsify: readLower,
+    rules: ["older-state", ...staleReadRules],
+    falsify: moveReadBeforeSeenChange,
   },
   "a list before an order that was acknowledged": {
     rules: ["older-list"],
-    falsify: alterLater((a, b) => (isPlaced(a) && b.op === "list" ? justBefore(a) : undefined)),
+    falsify: alterLaterOperation((a, b) =>
+      isPlacedOrder(a) && b.op === "list" ? positionJustBefore(a) : undefined,
+    ),
   },
-  "a read's quantity": { rules: values, bySearch: 0.9, falsify: changedValue("read", "quantity") },
-  "a read's volume": { rules: values, bySearch: 1, falsify: changedValue("read", "volume") },
+  "a read's quantity": {
+    rules: wrongValueRules,
+    bySearch: 0.9,
+    falsify: falsifyReportedValue("read", "quantity"),
+  },
+  "a read's volume": { rules: wrongValueRules, bySearch: 1, falsify: falsifyReportedValue("read", "volume") },
   "a read's price": {
     bySearch: 1,
-    falsify: alter((one) => (isRead(one) ? { value: { ...one.value, priceMinor: 999 } } : undefined)),
+    falsify: alterOneOperation((one) =>
+      isRead(one) ? { value: { ...one.value, priceMinor: 999 } } : undefined,
+    ),
   },
-  "a row's quantity": { rules: values, falsify: changedRow("quantity") },
-  "a row's volume": { bySearch: 0.95, falsify: changedRow("volume") },
-  "the number available": { bySearch: 0.9, falsify: changedValue("order", "quantity") },
+  "a row's quantity": { rules: wrongValueRules, falsify: falsifyListRow("quantity") },
+  "a row's volume": { bySearch: 0.95, falsify: falsifyListRow("volume") },
+  "the number available": { bySearch: 0.9, falsify: falsifyReportedValue("order", "quantity") },
   "an order's number": {
     bySearch: 0.9,
-    falsify: alter((order, random) => {
-      const number = Number(order.number) + step(random);
-      return isPlaced(order) && number >= 0 ? { number } : undefined;
+    falsify: alterOneOperation((order, random) => {
+      const number = Number(order.number) + randomSmallOffset(random);
+      return isPlacedOrder(order) && number >= 0 ? { number } : undefined;
     }),
   },
   "one number for two orders": {
     rules: ["duplicate-number"],
-    falsify: alterLater((a, b) => (isPlaced(a) && isPlaced(b) ? { number: Number(a.number) } : undefined)),
+    falsify: alterLaterOperation((a, b) =>
+      isPlacedOrder(a) && isPlacedOrder(b) ? { number: Number(a.number) } : undefined,
+    ),
   },
   "one position for two orders": {
     rules: ["duplicate-position"],
-    falsify: alterLater((a, b) =>
-      isPlaced(a) && isPlaced(b) ? { position: Number(a.position) } : undefined,
+    falsify: alterLaterOperation((a, b) =>
+      isPlacedOrder(a) && isPlacedOrder(b) ? { position: Number(a.position) } : undefined,
     ),
   },
-  "two orders in each other's place": { rules: ["real-time-order"], falsify: swapped },
+  "two orders in each other's place": { rules: ["real-time-order"], falsify: swapTwoOrders },
   "an order's quantity, which a later read shows": {
-    rules: [...values, "query-mismatch", "quantity-limit"],
+    rules: [...wrongValueRules, "query-mismatch", "quantity-limit"],
     falsify: (operations, random) => {
       const isShown = ({ item, end }: Operation): boolean =>
         operations.some((read) => isRead(read) && read.item === item && read.start > Number(end));
-      const order = alter((one) => (isPlaced(one) && isShown(one) ? withMoreUnits(one, 1) : undefined));
+      const order = alterOneOperation((one) =>
+        isPlacedOrder(one) && isShown(one) ? withMoreUnits(one, 1) : undefined,
+      );
       return order(operations, random);
     },
   },
   "a query's quantity": {
     rules: ["query-mismatch"],
     bySearch: 1,
-    falsify: alter((one) => (isFound(one) ? withMoreUnits(one, 1) : undefined)),
+    falsify: alterOneOperation((one) => (isSuccessfulQuery(one) ? withMoreUnits(one, 1) : undefined)),
   },
   "an acknowledged order not found": {
     rules: ["lost-order"],
-    falsify: add((one) => {
+    falsify: addDerivedOperation((one) => {
       const start = Number(one.end) + 1;
       const number = Number(one.number);
-      return isPlaced(one)
+      return isPlacedOrder(one)
         ? { client: 1, op: "query", start, end: start + 1, status: 404, number }
         : undefined;
     }),
   },
   "a second order for one key": {
     rules: ["key-two-numbers"],
-    falsify: add((one) => (isPlaced(one) ? { ...one, number: Number(one.number) + 1_000_000 } : undefined)),
+    falsify: addDerivedOperation((one) =>
+      isPlacedOrder(one) ? { ...one, number: Number(one.number) + 1_000_000 } : undefined,
+    ),
   },
   "a second cancellation": {
     rules: ["cancelled-twice"],
-    falsify: add((one) =>
+    falsify: addDerivedOperation((one) =>
       one.op === "cancel" && one.status === 200 ? { ...one, key: "another", position: 1_000_000 } : undefined,
     ),
   },
-  "a cancellation that nobody asked for": { rules: ["phantom-cancellation"], falsify: cancelledByNobody },
+  "a cancellation that nobody asked for": {
+    rules: ["phantom-cancellation"],
+    falsify: showUnrequestedCancellation,
+  },
   "an order not cancelled after it was": {
     rules: ["older-status", "query-mismatch"],
-    falsify: alterLater((a, b) => {
-      const isSame = a.op === "cancel" && a.status === 200 && isFound(b) && b.number === a.number;
+    falsify: alterLaterOperation((a, b) => {
+      const isSame = a.op === "cancel" && a.status === 200 && isSuccessfulQuery(b) && b.number === a.number;
       return isSame ? { cancelled: false } : undefined;
     }),
   },
   "whether an order is cancelled": {
     bySearch: 0.3,
-    falsify: alter(({ cancelled }) => (cancelled === undefined ? undefined : { cancelled: !cancelled })),
+    falsify: alterOneOperation(({ cancelled }) =>
+      cancelled === undefined ? undefined : { cancelled: !cancelled },
+    ),
   },
   "the quantity of a cancelled order": {
     bySearch: 1,
-    falsify: alter((one) => (one.op === "cancel" && one.status === 200 ? withMoreUnits(one, 2) : undefined)),
+    falsify: alterOneOperation((one) =>
+      one.op === "cancel" && one.status === 200 ? withMoreUnits(one, 2) : undefined,
+    ),
   },
   "what a change brought": {
     bySearch: 1,
-    falsify: alter(({ delta, status }, random) =>
-      delta === undefined || status !== 200 ? undefined : { delta: delta + step(random) },
+    falsify: alterOneOperation(({ delta, status }, random) =>
+      delta === undefined || status !== 200 ? undefined : { delta: delta + randomSmallOffset(random) },
     ),
   },
   "a new price": {
     bySearch: 1,
-    falsify: alter(({ op, priceMinor, status }) =>
+    falsify: alterOneOperation(({ op, priceMinor, status }) =>
       op === "change" && priceMinor !== undefined && status === 200 ? { priceMinor: 999 } : undefined,
     ),
   },
@@ -360,10 +402,14 @@ const falsifications: Record<
 for (const [what, { falsify, rules, bySearch = 0 }] of Object.entries(falsifications)) {
   test(`the checkers reject a random history with one falsified detail: ${what}`, () => {
     const noticed = { search: 0, all: 0 };
-    const seeds = isFull ? 150 : 20;
+    const seeds = isFullTestDepth ? 150 : 20;
     for (let seed = 0; seed < seeds; seed++) {
       const random = seededRandom(seed);
-      const { header, operations: all } = generate(random, { operations: 150, unknown: 0, unrecorded: 0 });
+      const { header, operations: all } = generateRandomHistory(random, {
+        operations: 150,
+        unknown: 0,
+        unrecorded: 0,
+      });
       // Orders with unknown outcome are removed, because they could make a falsified answer valid.
       const known = all.filter(({ status }) => status !== null);
       const operations = falsify(known, random);

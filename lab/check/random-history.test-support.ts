@@ -8,14 +8,20 @@ import { RandomHolds } from "../features/holds/random-holds.test-support.ts";
 import {
   type HistoryHeader,
   type InitialItem,
-  type MarketRules,
+  type MarketLimits,
   type Operation,
   type OrderedLine,
   placesOrder,
 } from "./history.ts";
-import type { Decision, DrawnLines, Interval, Item, RandomTrading } from "./random-trading.test-support.ts";
+import type {
+  ClientInterval,
+  DrawnLines,
+  ModelItem,
+  RandomTrading,
+  WriteDecision,
+} from "./random-trading.test-support.ts";
 
-export interface Plan {
+export interface RandomHistoryPlan {
   readonly operations: number;
   /** The probability that the outcome of an order, cancellation or change stays unknown. */
   readonly unknown: number;
@@ -42,8 +48,8 @@ export interface GeneratedHistory {
 }
 
 const defaultItems = ["FishCo", "BoarCo", "MenhirCo"];
-const firstPrice = 1_000;
-const rules = { maxQuantity: 60, maxPerOrder: 12 } as const satisfies MarketRules;
+const initialPriceMinor = 1_000;
+const marketLimits = { maxQuantity: 60, maxPerOrder: 12 } as const satisfies MarketLimits;
 
 /** An acknowledged order and, once it is cancelled, the log position of its cancellation. */
 interface PlacedOrder {
@@ -51,7 +57,7 @@ interface PlacedOrder {
   cancelledAt?: number;
 }
 
-export function generate(random: Random, plan: Plan): GeneratedHistory {
+export function generateRandomHistory(random: Random, plan: RandomHistoryPlan): GeneratedHistory {
   const { items = defaultItems, holds = false } = plan;
   const unit = holds ? secondNs / 100 : 1;
   const spread = (plan.spread ?? 400) * unit;
@@ -69,10 +75,10 @@ export function generate(random: Random, plan: Plan): GeneratedHistory {
       start: Math.max(0, instant - between(1, spread)),
       end: instant + between(1, spread),
     };
-    market.holds.expire(instant);
+    market.holds.expireDueHolds(instant);
     const ofHold =
-      holds && random() < holdsShare ? market.holds.operation(interval, `key-${i}`, instant) : undefined;
-    const operation = ofHold ?? market.operation(interval, `key-${i}`);
+      holds && random() < holdsShare ? market.holds.drawOperation(interval, `key-${i}`, instant) : undefined;
+    const operation = ofHold ?? market.executeRandomOperation(interval, `key-${i}`);
     if (operation === undefined) continue;
     const isWrite = operation.key !== undefined;
     if (isWrite && random() < 0.05) {
@@ -81,7 +87,7 @@ export function generate(random: Random, plan: Plan): GeneratedHistory {
     }
     const isHidden = isWrite && random() < plan.unknown;
     if (placesOrder(operation) && operation.status === 200 && !isHidden)
-      market.remember({ side: "buy", ...operation });
+      market.rememberOrder({ side: "buy", ...operation });
     if (operation.op === "hold" && isHidden) market.holds.forget(operation);
     if (random() < plan.unrecorded) continue;
     if (!isHidden) {
@@ -97,7 +103,7 @@ export function generate(random: Random, plan: Plan): GeneratedHistory {
     operations.push({ ...operation, start, end: start + between(1, 400) * unit });
   }
   const cancellationsNeedRoom = market.cancellationsNeedRoom;
-  const header = { complete: plan.unrecorded === 0, rules: { ...rules, cancellationsNeedRoom } };
+  const header = { complete: plan.unrecorded === 0, rules: { ...marketLimits, cancellationsNeedRoom } };
   return { header: header.complete ? { ...header, initial } : header, operations };
 }
 
@@ -126,71 +132,74 @@ const holdsShare = 0.35;
 
 class RandomMarket implements RandomTrading {
   readonly holds: RandomHolds;
-  readonly items: readonly Item[];
+  readonly items: readonly ModelItem[];
   readonly cancellationsNeedRoom: boolean;
   readonly #random: Random;
-  readonly #placed: PlacedOrder[] = [];
+  readonly #placedOrders: PlacedOrder[] = [];
   #position = 1;
-  #number = 0;
+  #nextOrderNumber = 0;
 
   constructor(random: Random, names: readonly string[]) {
     this.#random = random;
     this.holds = new RandomHolds(this, random);
     this.cancellationsNeedRoom = random() < 0.5;
     this.items = names.map((name) => {
-      return { name, quantity: 40, held: 0, volume: 0, priceMinor: firstPrice, position: 1 };
+      return { name, quantity: 40, held: 0, volume: 0, priceMinor: initialPriceMinor, position: 1 };
     });
   }
 
   /** Records an acknowledged order, so that later random operations can query or cancel it. */
-  remember(order: Operation): void {
-    this.#placed.push({ order });
+  rememberOrder(order: Operation): void {
+    this.#placedOrders.push({ order });
   }
 
   /**
    * Executes a random operation and returns its record. Returns `undefined` if it drew a query or a cancellation while
    * no order exists.
    */
-  operation(interval: Interval, key: string): Operation | undefined {
+  executeRandomOperation(interval: ClientInterval, key: string): Operation | undefined {
     const dice = this.#random();
-    if (dice < 0.38) return this.#order(interval, key);
-    if (dice < 0.46) return this.#cancel(interval, key);
-    if (dice < 0.5) return this.#change(interval, key);
-    if (dice < 0.85) return this.#read(interval);
-    if (dice < 0.92) return this.#query(interval);
-    if (dice < 0.94) return { ...interval, op: "query", number: this.#number, status: 404 };
+    if (dice < 0.38) return this.#placeRandomOrder(interval, key);
+    if (dice < 0.46) return this.#cancelRandomOrder(interval, key);
+    if (dice < 0.5) return this.#changeRandomItem(interval, key);
+    if (dice < 0.85) return this.#readRandomItem(interval);
+    if (dice < 0.92) return this.#queryRandomOrder(interval);
+    if (dice < 0.94) return { ...interval, op: "query", number: this.#nextOrderNumber, status: 404 };
     const rows = this.items.map(({ name, position: _, held: __, ...value }) => ({ item: name, ...value }));
     return { ...interval, op: "list", status: 200, position: this.#position, rows };
   }
 
-  #between(low: number, high: number): number {
+  #randomInteger(low: number, high: number): number {
     return integerBetween(this.#random, low, high);
   }
 
   #pick<T>(from: readonly T[]): T | undefined {
-    return from[this.#between(0, Math.max(0, from.length - 1))];
+    return from[this.#randomInteger(0, Math.max(0, from.length - 1))];
   }
 
   nextNumber(): number {
-    return this.#number++;
+    return this.#nextOrderNumber++;
   }
 
   /** Advances the log position by 1 to 3, because in a real market unrecorded commands also take up positions. */
   nextPosition(): number {
-    this.#position += this.#between(1, 3);
+    this.#position += this.#randomInteger(1, 3);
     return this.#position;
   }
 
   drawLines(): DrawnLines {
-    const count = this.#random() < 0.6 ? 1 : this.#between(1, 4);
-    const lines = Array.from({ length: count }, () => this.#line());
+    const count = this.#random() < 0.6 ? 1 : this.#randomInteger(1, 4);
+    const lines = Array.from({ length: count }, () => this.#drawLine());
     const [only] = lines as [OrderedLine];
     const isPlain = count === 1 && only.limitMinor === undefined;
     return { drawn: lines, ...(isPlain ? { item: only.item, quantity: only.quantity } : { lines }) };
   }
 
-  trade(side: "buy" | "sell", lines: readonly OrderedLine[]): Decision {
-    return this.#priceRefusal(side, lines) ?? this.#move(lines, side === "buy" ? -1 : 1, rules.maxPerOrder);
+  trade(side: "buy" | "sell", lines: readonly OrderedLine[]): WriteDecision {
+    return (
+      this.#findPriceRefusal(side, lines) ??
+      this.#moveStock(lines, side === "buy" ? -1 : 1, marketLimits.maxPerOrder)
+    );
   }
 
   pricesOf({ drawn, lines }: DrawnLines): Pick<Operation, "value" | "lines"> {
@@ -198,7 +207,7 @@ class RandomMarket implements RandomTrading {
     return lines === undefined ? { value: { priceMinor: told[0]?.priceMinor as number } } : { lines: told };
   }
 
-  #order(interval: Interval, key: string): Operation {
+  #placeRandomOrder(interval: ClientInterval, key: string): Operation {
     const side = this.#random() < 0.7 ? "buy" : "sell";
     const drawn = this.drawLines();
     const { drawn: lines, ...asked } = drawn;
@@ -209,19 +218,19 @@ class RandomMarket implements RandomTrading {
     return { ...order, ...decision, ...this.pricesOf(drawn), number: this.nextNumber() };
   }
 
-  #line(): OrderedLine {
-    const { name: item, priceMinor } = this.#pick(this.items) as Item;
-    const quantity = this.#between(1, 9);
+  #drawLine(): OrderedLine {
+    const { name: item, priceMinor } = this.#pick(this.items) as ModelItem;
+    const quantity = this.#randomInteger(1, 9);
     return this.#random() < 0.8
       ? { item, quantity }
-      : { item, quantity, limitMinor: priceMinor + this.#between(-1, 1) };
+      : { item, quantity, limitMinor: priceMinor + this.#randomInteger(-1, 1) };
   }
 
-  itemOf({ item }: Pick<OrderedLine, "item">): Item {
-    return this.items.find(({ name }) => name === item) as Item;
+  itemOf({ item }: Pick<OrderedLine, "item">): ModelItem {
+    return this.items.find(({ name }) => name === item) as ModelItem;
   }
 
-  #priceRefusal(side: Operation["side"], lines: readonly OrderedLine[]): Decision | undefined {
+  #findPriceRefusal(side: Operation["side"], lines: readonly OrderedLine[]): WriteDecision | undefined {
     for (const line of lines) {
       const { priceMinor } = this.itemOf(line);
       const { item, limitMinor = priceMinor } = line;
@@ -232,8 +241,8 @@ class RandomMarket implements RandomTrading {
     return undefined;
   }
 
-  #cancel(interval: Interval, key: string): Operation | undefined {
-    const placed = this.#pick(this.#placed);
+  #cancelRandomOrder(interval: ClientInterval, key: string): Operation | undefined {
+    const placed = this.#pick(this.#placedOrders);
     if (placed === undefined) return undefined;
     const { item, side, quantity = 0, lines, number } = placed.order;
     const ordered = lines ?? [{ item: item as string, quantity }];
@@ -250,15 +259,16 @@ class RandomMarket implements RandomTrading {
     if (placed.cancelledAt !== undefined) {
       return { ...cancellation, status: 409, position: this.nextPosition(), reason: "already-cancelled" };
     }
-    const decision = this.#move(ordered, side === "buy" ? 1 : -1, "cancel");
+    const decision = this.#moveStock(ordered, side === "buy" ? 1 : -1, "cancel");
     if (decision.status === 200) placed.cancelledAt = decision.position;
     return { ...cancellation, ...decision };
   }
 
-  #change(interval: Interval, key: string): Operation {
-    const item = this.#pick(this.items) as Item;
-    const delta = this.#random() < 0.5 ? undefined : this.#between(-20, 20);
-    const priceMinor = delta === undefined || this.#random() < 0.3 ? this.#between(1_000, 1_010) : undefined;
+  #changeRandomItem(interval: ClientInterval, key: string): Operation {
+    const item = this.#pick(this.items) as ModelItem;
+    const delta = this.#random() < 0.5 ? undefined : this.#randomInteger(-20, 20);
+    const priceMinor =
+      delta === undefined || this.#random() < 0.3 ? this.#randomInteger(1_000, 1_010) : undefined;
     const change = {
       ...interval,
       op: "change",
@@ -267,7 +277,10 @@ class RandomMarket implements RandomTrading {
       ...(priceMinor !== undefined && { priceMinor }),
       key,
     } as const;
-    const moved = this.#move([{ item: item.name, quantity: Math.abs(delta ?? 0) }], Math.sign(delta ?? 0));
+    const moved = this.#moveStock(
+      [{ item: item.name, quantity: Math.abs(delta ?? 0) }],
+      Math.sign(delta ?? 0),
+    );
     if (moved.status !== 200) return { ...change, ...moved };
     item.priceMinor = priceMinor ?? item.priceMinor;
     const { quantity, volume } = item;
@@ -278,19 +291,19 @@ class RandomMarket implements RandomTrading {
    * Adds the units of all lines to the stock (`sign` 1) or removes them (`sign` -1). If any item refuses, nothing
    * changes. `most` is the limit of units per item, or "cancel" for a cancellation.
    */
-  #move(
+  #moveStock(
     lines: readonly OrderedLine[],
     sign: number,
     most: number | "cancel" = Number.POSITIVE_INFINITY,
-  ): Decision {
+  ): WriteDecision {
     const position = this.nextPosition();
-    const units = new Map<Item, number>();
+    const units = new Map<ModelItem, number>();
     for (const line of lines) {
       const item = this.itemOf(line);
       units.set(item, (units.get(item) ?? 0) + line.quantity);
     }
     for (const [item, asked] of units) {
-      const refused = this.#refusalOf(item, asked, sign, most);
+      const refused = this.#findStockRefusal(item, asked, sign, most);
       // The refusal names the item that caused it. For a single-item request, this repeats the request's own `item`.
       if (refused !== undefined) return { item: item.name, position, ...refused };
     }
@@ -301,8 +314,8 @@ class RandomMarket implements RandomTrading {
     return { status: 200, position };
   }
 
-  #refusalOf(
-    { quantity, held }: Item,
+  #findStockRefusal(
+    { quantity, held }: ModelItem,
     asked: number,
     sign: number,
     most: number | "cancel",
@@ -310,7 +323,7 @@ class RandomMarket implements RandomTrading {
     if (sign < 0 && quantity < asked) {
       return { status: 409, reason: "insufficient-stock", value: { quantity } };
     }
-    const room = Math.max(0, rules.maxQuantity - quantity - held);
+    const room = Math.max(0, marketLimits.maxQuantity - quantity - held);
     const reason = "max-quantity-exceeded";
     if (sign > 0 && room < asked && (most !== "cancel" || this.cancellationsNeedRoom))
       return { status: 409, reason, value: { quantity: room } };
@@ -318,13 +331,13 @@ class RandomMarket implements RandomTrading {
     return undefined;
   }
 
-  #read(interval: Interval): Operation {
-    const { name, position, held: _, ...value } = this.#pick(this.items) as Item;
+  #readRandomItem(interval: ClientInterval): Operation {
+    const { name, position, held: _, ...value } = this.#pick(this.items) as ModelItem;
     return { ...interval, op: "read", item: name, status: 200, position, value };
   }
 
-  #query(interval: Interval): Operation | undefined {
-    const placed = this.#pick(this.#placed);
+  #queryRandomOrder(interval: ClientInterval): Operation | undefined {
+    const placed = this.#pick(this.#placedOrders);
     if (placed === undefined) return undefined;
     const { order, cancelledAt } = placed;
     const { item, side, quantity, number, value, lines } = order;

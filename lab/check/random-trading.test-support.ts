@@ -4,7 +4,7 @@
  */
 import type { Operation, OrderedLine } from "./history.ts";
 
-export interface Item {
+export interface ModelItem {
   readonly name: string;
   quantity: number;
   /** Units in holds. */
@@ -15,11 +15,11 @@ export interface Item {
 }
 
 /** The model market's answer to a write: its log position and status and, if it was refused, the reason. */
-export type Decision = Pick<Operation, "item" | "status" | "reason" | "value"> & {
+export type WriteDecision = Pick<Operation, "item" | "status" | "reason" | "value"> & {
   readonly position: number;
 };
 
-export type Interval = Pick<Operation, "client" | "start" | "end">;
+export type ClientInterval = Pick<Operation, "client" | "start" | "end">;
 
 /**
  * Randomly drawn order lines (`drawn`), which may repeat an item, and their form in a history: either `item` and
@@ -32,10 +32,10 @@ export type DrawnLines = Pick<Operation, "item" | "quantity" | "lines"> & {
 export interface RandomTrading {
   nextNumber(): number;
   nextPosition(): number;
-  itemOf(line: OrderedLine): Item;
+  itemOf(line: OrderedLine): ModelItem;
   drawLines(): DrawnLines;
   /** Moves the stock for an order or a hold with these lines, or refuses it because of a price or a quantity. */
-  trade(side: "buy" | "sell", lines: readonly OrderedLine[]): Decision;
+  trade(side: "buy" | "sell", lines: readonly OrderedLine[]): WriteDecision;
   /** Returns the fields in which an answer reports the current prices of these lines. */
   pricesOf(lines: DrawnLines): Pick<Operation, "value" | "lines">;
 }

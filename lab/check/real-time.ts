@@ -10,37 +10,37 @@
  */
 import { Cursor } from "./cursor.ts";
 import {
-  alreadyCancelled,
-  endOf,
-  insufficientStock,
+  alreadyCancelledReason,
+  endTimeOf,
+  insufficientStockReason,
   isWrite,
   type Operation,
   placesOrder,
   positionOf,
   type Recording,
-  sharesOf,
+  splitIntoItemShares,
   splitListRows,
 } from "./history.ts";
-import { orderPosition, type Requests, type Write } from "./requests.ts";
-import type { Findings } from "./verdict.ts";
+import { type MergedRequests, type MergedWrite, orderPosition } from "./requests.ts";
+import type { ViolationCollector } from "./verdict.ts";
 
 /**
  * For each write with unknown outcome, the highest log position that had been seen when it began. If the write took
  * effect, its own position is higher.
  */
-export type PositionLowerBounds = ReadonlyMap<Write, number>;
+export type PositionLowerBounds = ReadonlyMap<MergedWrite, number>;
 
 /** Whether the operation reports a position at which its items changed. */
-const reportsChange = ({ op, status, position }: Operation): boolean =>
+const reportsItemChange = ({ op, status, position }: Operation): boolean =>
   !["list", "extend-hold", "query-hold"].includes(op) && status === 200 && typeof position === "number";
 
 export function checkRealTime(
   { operations }: Recording,
-  requests: Requests,
-  findings: Findings,
+  requests: MergedRequests,
+  findings: ViolationCollector,
 ): PositionLowerBounds {
-  const floors = new Map<Write, number>();
-  const sweep = new Sweep(operations, requests, findings);
+  const floors = new Map<MergedWrite, number>();
+  const sweep = new RealTimeSweep(operations, requests, findings);
   const observations = operations.flatMap((one) => {
     if (one.op === "list") return splitListRows(one);
     return isWrite(one) ? [] : [one];
@@ -48,56 +48,57 @@ export function checkRealTime(
   const begun = [...requests.writes, ...observations].sort((a, b) => a.start - b.start);
   const answered = operations
     .filter((one) => one.status === 200 || (isWrite(one) && one.status !== null))
-    .sort((a, b) => endOf(a) - endOf(b));
+    .sort((a, b) => endTimeOf(a) - endTimeOf(b));
   const ended = new Cursor(answered);
   for (const one of begun) {
-    for (const earlier of ended.takeWhile((other) => endOf(other) < one.start)) sweep.see(earlier);
+    for (const earlier of ended.takeWhile((other) => endTimeOf(other) < one.start))
+      sweep.recordCompleted(earlier);
     if (!("outcome" in one)) sweep.checkObservation(one);
     else if (one.outcome === "unknown") {
-      floors.set(one, sweep.position);
-      if (one.operation.op === "expire-hold") sweep.mayExpire(one);
+      floors.set(one, sweep.highestSeenPosition);
+      if (one.operation.op === "expire-hold") sweep.recordEarliestExpiry(one);
     } else sweep.checkWrite(one);
   }
   return floors;
 }
 
-class Sweep {
-  readonly #requests: Requests;
-  readonly #findings: Findings;
+class RealTimeSweep {
+  readonly #requests: MergedRequests;
+  readonly #findings: ViolationCollector;
   /**
    * Among the completed operations, the one with the highest log position, and the one with the highest order number.
    */
-  #latest: Operation | undefined;
-  #highest: Operation | undefined;
+  #highestPositionOperation: Operation | undefined;
+  #highestNumberOperation: Operation | undefined;
   /** For each item, the completed operation that reported its latest change. */
-  readonly #seen = new Map<string, Operation>();
+  readonly #lastSeenChangeByItem = new Map<string, Operation>();
   /** For each order number, the first completed operation that reported its cancellation. */
-  readonly #cancelled = new Map<number | undefined, Operation>();
+  readonly #seenCancellationByNumber = new Map<number | undefined, Operation>();
   /**
    * All operations that report a change of an item, sorted by log position. Those up to the highest position seen so
-   * far have been consumed into `#changed`.
+   * far have been consumed into `#lastChangeByItem`.
    */
-  readonly #changes: Cursor<Operation>;
+  readonly #remainingChanges: Cursor<Operation>;
   /** For each hold, the confirmation or release that took effect. */
   readonly #holdEnds = new Map<string | undefined, Operation>();
   /** For each hold, the highest log position at which it is known not to have expired yet. */
-  readonly #heldUntil = new Map<string | undefined, number>();
+  readonly #lastUnexpiredPositionByHold = new Map<string | undefined, number>();
   /**
    * For each item, an answer (`told`) that showed a hold on it as expired, and a log position (`after`) that precedes
    * the expiry.
    */
-  readonly #expired = new Map<string, { readonly after: number; readonly told: Operation }>();
+  readonly #seenExpiryByItem = new Map<string, { readonly after: number; readonly told: Operation }>();
   /**
    * For each item, the operation that reports its last change up to the highest position seen so far, whether or not
    * that operation has completed.
    */
-  readonly #changed = new Map<string, Operation>();
+  readonly #lastChangeByItem = new Map<string, Operation>();
 
-  constructor(operations: readonly Operation[], requests: Requests, findings: Findings) {
+  constructor(operations: readonly Operation[], requests: MergedRequests, findings: ViolationCollector) {
     this.#requests = requests;
     this.#findings = findings;
-    const changes = operations.filter(reportsChange).sort((a, b) => positionOf(a) - positionOf(b));
-    this.#changes = new Cursor(changes);
+    const changes = operations.filter(reportsItemChange).sort((a, b) => positionOf(a) - positionOf(b));
+    this.#remainingChanges = new Cursor(changes);
     for (const { operation, outcome } of requests.writes) {
       const { op, hold } = operation;
       if (outcome === "done" && (op === "confirm-hold" || op === "release-hold"))
@@ -106,26 +107,31 @@ class Sweep {
   }
 
   /** The highest position that a completed operation reported. */
-  get position(): number {
-    return positionOf(this.#latest);
+  get highestSeenPosition(): number {
+    return positionOf(this.#highestPositionOperation);
   }
 
-  see(operation: Operation): void {
-    this.#seeExpiry(operation);
+  recordCompleted(operation: Operation): void {
+    this.#recordSeenExpiry(operation);
     const { op, status, number = -1, cancelled, reason } = operation;
     const tellsOfCancellation =
-      status === 200 ? cancelled === true || op === "cancel" : reason === alreadyCancelled;
-    if (tellsOfCancellation && !this.#cancelled.has(number)) this.#cancelled.set(number, operation);
-    if (status === 200 && number > (this.#highest?.number ?? -1)) this.#highest = operation;
-    if (reportsChange(operation)) {
-      for (const { item } of sharesOf(operation)) {
-        if (positionOf(operation) > positionOf(this.#seen.get(item))) this.#seen.set(item, operation);
+      status === 200 ? cancelled === true || op === "cancel" : reason === alreadyCancelledReason;
+    if (tellsOfCancellation && !this.#seenCancellationByNumber.has(number))
+      this.#seenCancellationByNumber.set(number, operation);
+    if (status === 200 && number > (this.#highestNumberOperation?.number ?? -1))
+      this.#highestNumberOperation = operation;
+    if (reportsItemChange(operation)) {
+      for (const { item } of splitIntoItemShares(operation)) {
+        if (positionOf(operation) > positionOf(this.#lastSeenChangeByItem.get(item)))
+          this.#lastSeenChangeByItem.set(item, operation);
       }
     }
-    if (positionOf(operation) <= this.position) return;
-    this.#latest = operation;
-    for (const change of this.#changes.takeWhile((one) => positionOf(one) <= this.position)) {
-      for (const { item } of sharesOf(change)) this.#changed.set(item, change);
+    if (positionOf(operation) <= this.highestSeenPosition) return;
+    this.#highestPositionOperation = operation;
+    for (const change of this.#remainingChanges.takeWhile(
+      (one) => positionOf(one) <= this.highestSeenPosition,
+    )) {
+      for (const { item } of splitIntoItemShares(change)) this.#lastChangeByItem.set(item, change);
     }
   }
 
@@ -133,39 +139,44 @@ class Sweep {
    * Called when the sweep reaches a hold's earliest expiry time. Records the highest position seen so far, which must
    * precede the expiry.
    */
-  mayExpire({ operation, end }: Write): void {
-    if (Number.isFinite(end)) this.#heldUntil.set(operation.hold, this.position);
+  recordEarliestExpiry({ operation, end }: MergedWrite): void {
+    if (Number.isFinite(end)) this.#lastUnexpiredPositionByHold.set(operation.hold, this.highestSeenPosition);
   }
 
-  #seeExpiry(operation: Operation): void {
+  #recordSeenExpiry(operation: Operation): void {
     const { hold, state } = operation;
-    const after = this.#heldUntil.get(hold);
+    const after = this.#lastUnexpiredPositionByHold.get(hold);
     if (state === "active" && after !== undefined)
-      this.#heldUntil.set(hold, Math.max(after, positionOf(operation)));
+      this.#lastUnexpiredPositionByHold.set(hold, Math.max(after, positionOf(operation)));
     if (after === undefined || (state !== "expired" && operation.reason !== "hold-expired")) return;
-    for (const { item } of sharesOf(operation))
-      if (after > (this.#expired.get(item)?.after ?? -1)) this.#expired.set(item, { after, told: operation });
+    for (const { item } of splitIntoItemShares(operation))
+      if (after > (this.#seenExpiryByItem.get(item)?.after ?? -1))
+        this.#seenExpiryByItem.set(item, { after, told: operation });
   }
 
-  checkWrite({ operation, outcome }: Write): void {
+  checkWrite({ operation, outcome }: MergedWrite): void {
     const { op, number = -1, item = "", reason, position } = operation;
     if (typeof position !== "number") return;
     if (outcome === "refused") {
-      const seen = this.#seen.get(item);
-      if ((op !== "order" && op !== "hold") || reason !== insufficientStock || position >= positionOf(seen))
+      const seen = this.#lastSeenChangeByItem.get(item);
+      if (
+        (op !== "order" && op !== "hold") ||
+        reason !== insufficientStockReason ||
+        position >= positionOf(seen)
+      )
         return;
       const message = `a refusal at position ${position} began after position ${seen?.position} was seen`;
       this.#findings.add("real-time-refusal", message, [seen, operation]);
     } else if (outcome === "done") {
       const isOrder = placesOrder(operation);
       const what = isOrder ? `order ${number}` : "a change";
-      const highest = this.#highest?.number ?? -1;
-      if (position <= this.position) {
-        const message = `${what} is at position ${position}, and began after position ${this.position} was seen`;
-        this.#findings.add("real-time-order", message, [this.#latest, operation]);
+      const highest = this.#highestNumberOperation?.number ?? -1;
+      if (position <= this.highestSeenPosition) {
+        const message = `${what} is at position ${position}, and began after position ${this.highestSeenPosition} was seen`;
+        this.#findings.add("real-time-order", message, [this.#highestPositionOperation, operation]);
       } else if (isOrder && number <= highest) {
         const message = `order ${number} began after order ${highest} was seen`;
-        this.#findings.add("real-time-number", message, [this.#highest, operation]);
+        this.#findings.add("real-time-number", message, [this.#highestNumberOperation, operation]);
       }
     }
   }
@@ -174,34 +185,35 @@ class Sweep {
    * Checks that an observation is not stale. `operation` is a read, a query of an order or a hold, or a row of a list.
    */
   checkObservation(operation: Operation): void {
-    if (operation.op === "query-hold") this.#checkHold(operation);
-    else if (operation.op !== "query") this.#checkShown(operation);
-    else if (operation.status === 404) this.#checkMissing(operation);
-    else if (operation.status === 200 && operation.cancelled === false) this.#checkStatus(operation);
+    if (operation.op === "query-hold") this.#checkActiveHoldQuery(operation);
+    else if (operation.op !== "query") this.#checkReadIsFresh(operation);
+    else if (operation.status === 404) this.#checkOrderNotFound(operation);
+    else if (operation.status === 200 && operation.cancelled === false)
+      this.#checkUncancelledOrderQuery(operation);
   }
 
   /**
    * Checks that a read, or a row of a list, includes every change of its item up to the highest position seen before it
    * began.
    */
-  #checkShown(operation: Operation): void {
+  #checkReadIsFresh(operation: Operation): void {
     const { op, item = "", status, position } = operation;
-    const expired = this.#expired.get(item);
+    const expired = this.#seenExpiryByItem.get(item);
     if (status === 200 && expired !== undefined && positionOf(operation) <= expired.after) {
       const message = `a ${op === "list" ? "list with" : "read of"} ${item} shows position ${position}, although an earlier answer showed that a hold expired after position ${expired.after}`;
       this.#findings.add(op === "list" ? "older-list" : "real-time-read", message, [expired.told, operation]);
       return;
     }
-    const change = this.#changed.get(item);
+    const change = this.#lastChangeByItem.get(item);
     if (status !== 200 || typeof position !== "number" || position >= positionOf(change)) return;
-    const seen = this.#seen.get(item);
+    const seen = this.#lastSeenChangeByItem.get(item);
     const isSeen = position < positionOf(seen);
     const where = `${op === "list" ? "a list with" : "a read of"} ${item} shows position ${position}, after`;
     const message = isSeen
       ? `${where} position ${seen?.position} was seen`
-      : `${where} position ${this.position} was seen, although the item changed at position ${change?.position}`;
+      : `${where} position ${this.highestSeenPosition} was seen, although the item changed at position ${change?.position}`;
     const rule = isSeen ? (seen?.op === "read" ? "backward-read" : "real-time-read") : "older-state";
-    const culprits = isSeen ? [seen, operation] : [this.#latest, change, operation];
+    const culprits = isSeen ? [seen, operation] : [this.#highestPositionOperation, change, operation];
     this.#findings.add(op === "list" ? "older-list" : rule, message, culprits);
   }
 
@@ -209,40 +221,40 @@ class Sweep {
    * Checks that a query does not show a hold as active once any answer has reached the position of its confirmation or
    * release.
    */
-  #checkHold(query: Operation): void {
+  #checkActiveHoldQuery(query: Operation): void {
     const end = this.#holdEnds.get(query.hold);
-    if (query.state !== "active" || end === undefined || positionOf(end) > this.position) return;
-    const message = `hold ${query.hold} is shown as active after position ${this.position} was seen, although it ended at position ${end.position}`;
-    this.#findings.add("hold-after-end", message, [this.#latest, end, query]);
+    if (query.state !== "active" || end === undefined || positionOf(end) > this.highestSeenPosition) return;
+    const message = `hold ${query.hold} is shown as active after position ${this.highestSeenPosition} was seen, although it ended at position ${end.position}`;
+    this.#findings.add("hold-after-end", message, [this.#highestPositionOperation, end, query]);
   }
 
-  #checkMissing(query: Operation): void {
+  #checkOrderNotFound(query: Operation): void {
     const { number = -1, start } = query;
     const order = this.#requests.orders.get(number);
     const position = order && orderPosition(order.operation);
     if (order !== undefined && order.end < start) {
       const message = `order ${number} was acknowledged and is not found`;
       this.#findings.add("lost-order", message, [order.operation, query]);
-    } else if (position !== undefined && position <= this.position) {
-      const message = `order ${number} at position ${position} is not found, after position ${this.position} was seen`;
-      this.#findings.add("lost-order", message, [this.#latest, order?.operation, query]);
-    } else if (number < (this.#highest?.number ?? -1)) {
-      const message = `order ${number} is not found, after order ${this.#highest?.number} was seen`;
-      this.#findings.add("lost-order", message, [this.#highest, order?.operation, query]);
+    } else if (position !== undefined && position <= this.highestSeenPosition) {
+      const message = `order ${number} at position ${position} is not found, after position ${this.highestSeenPosition} was seen`;
+      this.#findings.add("lost-order", message, [this.#highestPositionOperation, order?.operation, query]);
+    } else if (number < (this.#highestNumberOperation?.number ?? -1)) {
+      const message = `order ${number} is not found, after order ${this.#highestNumberOperation?.number} was seen`;
+      this.#findings.add("lost-order", message, [this.#highestNumberOperation, order?.operation, query]);
     }
   }
 
   /** An order must not be shown as active after its cancellation was seen. */
-  #checkStatus(query: Operation): void {
+  #checkUncancelledOrderQuery(query: Operation): void {
     const { number = -1 } = query;
-    const seen = this.#cancelled.get(number);
+    const seen = this.#seenCancellationByNumber.get(number);
     const cancellation = this.#requests.cancellations.get(number);
     if (seen !== undefined) {
       const message = `order ${number} is shown as not cancelled, after an answer had shown it as cancelled`;
       this.#findings.add("older-status", message, [seen, query]);
-    } else if (cancellation !== undefined && positionOf(cancellation) <= this.position) {
-      const message = `order ${number} is shown as not cancelled after position ${this.position} was seen, although it was cancelled at position ${cancellation.position}`;
-      this.#findings.add("older-status", message, [this.#latest, cancellation, query]);
+    } else if (cancellation !== undefined && positionOf(cancellation) <= this.highestSeenPosition) {
+      const message = `order ${number} is shown as not cancelled after position ${this.highestSeenPosition} was seen, although it was cancelled at position ${cancellation.position}`;
+      this.#findings.add("older-status", message, [this.#highestPositionOperation, cancellation, query]);
     }
   }
 }

@@ -3,11 +3,19 @@
  * contradict each other whatever the sequence of events. Both checkers start from the result.
  */
 import { isDeepStrictEqual } from "node:util";
-import { differ, endOf, isWrite, type Operation, placesOrder, type Recording, sharesOf } from "./history.ts";
-import type { Rule, Violation } from "./verdict.ts";
+import {
+  arePresentAndDiffer,
+  endTimeOf,
+  isWrite,
+  type Operation,
+  placesOrder,
+  type Recording,
+  splitIntoItemShares,
+} from "./history.ts";
+import type { CheckerRule, Violation } from "./verdict.ts";
 
 /** One order, cancellation or change, merged from all history lines with its idempotency key. */
-export interface Write {
+export interface MergedWrite {
   /** The first history line that reported the outcome or, if none did, the attempt that began first. */
   operation: Operation;
   /** The earliest start of any attempt. The write cannot have taken effect before this time. */
@@ -27,10 +35,10 @@ export interface Contradiction extends Violation {
   readonly ofPositions: boolean;
 }
 
-export interface Requests {
-  readonly writes: readonly Write[];
+export interface MergedRequests {
+  readonly writes: readonly MergedWrite[];
   /** The placed orders, keyed by number. For an order that only queries report, `operation` is the first such query. */
-  readonly orders: ReadonlyMap<number, Write>;
+  readonly orders: ReadonlyMap<number, MergedWrite>;
   /** For each order number: the cancellation that took effect, or else the first query that reports its position. */
   readonly cancellations: ReadonlyMap<number, Operation>;
   readonly contradictions: readonly Contradiction[];
@@ -40,7 +48,7 @@ export interface Requests {
  * Classifies a write by its HTTP status. The market stores a 200 or a 409 as the final reply for the idempotency key.
  * Any other status below 500 means only that this attempt had no effect.
  */
-function outcomeOf({ status }: Operation): Write["outcome"] {
+function writeOutcomeFromStatus({ status }: Operation): MergedWrite["outcome"] {
   if (status === 200) return "done";
   if (status === 409) return "refused";
   return status === null || status >= 500 ? "unknown" : "nothing";
@@ -58,28 +66,28 @@ export function orderPosition({ op, cancelled, position }: Operation): number | 
  * Names the first field that two history lines about the same write report differently, or returns `undefined`. Fields
  * that either line lacks are ignored.
  */
-export function differentFact(a: Operation, b: Operation): string | undefined {
-  if (a.status === 200 && differ(a.number, b.number)) return "number";
-  const [sharesOfA, sharesOfB] = [sharesOf(a), sharesOf(b)];
+export function findDifferingField(a: Operation, b: Operation): string | undefined {
+  if (a.status === 200 && arePresentAndDiffer(a.number, b.number)) return "number";
+  const [sharesOfA, sharesOfB] = [splitIntoItemShares(a), splitIntoItemShares(b)];
   for (const [at, share] of sharesOfA.entries()) {
     for (const fact of ["item", "quantity", "priceMinor"] as const) {
-      if (differ(share[fact], sharesOfB[at]?.[fact])) return fact;
+      if (arePresentAndDiffer(share[fact], sharesOfB[at]?.[fact])) return fact;
     }
   }
   if (sharesOfA.length * sharesOfB.length > 0 && sharesOfA.length !== sharesOfB.length)
     return "number of items";
-  if (differ(a.side, b.side)) return "side";
-  if (differ(a.value?.quantity, b.value?.quantity)) return "quantity available";
-  return differ(a.value?.volume, b.value?.volume) ? "volume" : undefined;
+  if (arePresentAndDiffer(a.side, b.side)) return "side";
+  if (arePresentAndDiffer(a.value?.quantity, b.value?.quantity)) return "quantity available";
+  return arePresentAndDiffer(a.value?.volume, b.value?.volume) ? "volume" : undefined;
 }
 
-export function readRequests({ operations }: Recording): Requests {
+export function mergeRequests({ operations }: Recording): MergedRequests {
   const contradictions: Contradiction[] = [];
-  const report: Report = (rule, message, told, ofPositions = false) => {
+  const report: ReportContradiction = (rule, message, told, ofPositions = false) => {
     contradictions.push({ rule, message, operations: told, ofPositions });
   };
-  const writes = mergeByKey(operations, report);
-  const orders = new Map<number, Write>();
+  const writes = mergeByIdempotencyKey(operations, report);
+  const orders = new Map<number, MergedWrite>();
   const cancellations = new Map<number, Operation>();
   for (const write of writes) {
     const { operation, outcome } = write;
@@ -104,14 +112,14 @@ export function readRequests({ operations }: Recording): Requests {
       orders.set(number, {
         operation,
         start: Number.NEGATIVE_INFINITY,
-        end: endOf(operation),
+        end: endTimeOf(operation),
         outcome: "done",
       });
     }
     if (cancelled !== true || typeof position !== "number") continue;
     const cancellation = cancellations.get(number);
     if (cancellation === undefined) cancellations.set(number, operation);
-    else if (differ(cancellation.position, position)) {
+    else if (arePresentAndDiffer(cancellation.position, position)) {
       const message = `order ${number}: cancelled at another position`;
       report("query-mismatch", message, [cancellation, operation], true);
     }
@@ -119,15 +127,20 @@ export function readRequests({ operations }: Recording): Requests {
   return { writes, orders, cancellations, contradictions };
 }
 
-type Report = (rule: Rule, message: string, told: readonly Operation[], ofPositions?: boolean) => void;
+type ReportContradiction = (
+  rule: CheckerRule,
+  message: string,
+  told: readonly Operation[],
+  ofPositions?: boolean,
+) => void;
 
-function mergeByKey(operations: readonly Operation[], report: Report): Write[] {
-  const writes: Write[] = [];
-  const byKey = new Map<string, Write>();
+function mergeByIdempotencyKey(operations: readonly Operation[], report: ReportContradiction): MergedWrite[] {
+  const writes: MergedWrite[] = [];
+  const byKey = new Map<string, MergedWrite>();
   for (const operation of operations) {
     if (!isWrite(operation)) continue;
     const { key, start } = operation;
-    const outcome = outcomeOf(operation);
+    const outcome = writeOutcomeFromStatus(operation);
     let write = key === undefined ? undefined : byKey.get(key);
     if (write === undefined) {
       write = { operation, start, end: Number.POSITIVE_INFINITY, outcome: "nothing" };
@@ -136,7 +149,7 @@ function mergeByKey(operations: readonly Operation[], report: Report): Write[] {
     }
     write.start = Math.min(write.start, start);
     if (outcome === "nothing") continue;
-    if (outcome !== "unknown") write.end = Math.min(write.end, endOf(operation));
+    if (outcome !== "unknown") write.end = Math.min(write.end, endTimeOf(operation));
     if (write.outcome === "done" || write.outcome === "refused") {
       if (outcome !== "unknown") compareOutcomes(write, operation, report);
     } else if (outcome !== write.outcome || start < write.operation.start)
@@ -146,7 +159,7 @@ function mergeByKey(operations: readonly Operation[], report: Report): Write[] {
 }
 
 /** Compares a line's outcome with the first outcome that was reported under the same idempotency key. */
-function compareOutcomes(write: Write, line: Operation, report: Report): void {
+function compareOutcomes(write: MergedWrite, line: Operation, report: ReportContradiction): void {
   const { operation } = write;
   const isRefused = line.status === 409;
   if ((write.outcome === "refused") !== isRefused) {
@@ -154,25 +167,26 @@ function compareOutcomes(write: Write, line: Operation, report: Report): void {
     const what = placesOrder(done) ? `order ${done.number}` : "a change";
     report("key-two-outcomes", `one key, ${what} and a refusal`, [done, isRefused ? line : operation]);
     Object.assign(write, { operation: done, outcome: "done" });
-  } else if (placesOrder(line) && differ(operation.number, line.number)) {
+  } else if (placesOrder(line) && arePresentAndDiffer(operation.number, line.number)) {
     report("key-two-numbers", `one key, orders ${operation.number} and ${line.number}`, [operation, line]);
   } else {
     const isOther =
       operation.op !== line.op ||
-      differ(operation.reason, line.reason) ||
+      arePresentAndDiffer(operation.reason, line.reason) ||
       !isDeepStrictEqual(operation.linked, line.linked);
-    const fact = isOther ? "outcome" : differentFact(operation, line);
-    if (fact === undefined && !differ(operation.position, line.position)) return;
+    const fact = isOther ? "outcome" : findDifferingField(operation, line);
+    if (fact === undefined && !arePresentAndDiffer(operation.position, line.position)) return;
     const message = `a repeated request with the same key got a different ${fact ?? "position"}`;
     report("answer-changed", message, [operation, line], fact === undefined);
   }
 }
 
 /** Reports a violation if a query or a cancellation describes an order differently from the order's own answer. */
-function compareWithOrder(order: Write, operation: Operation, report: Report): void {
-  if (operation.op === "query") order.end = Math.min(order.end, endOf(operation));
-  const fact = differentFact(order.operation, operation);
-  if (fact === undefined && !differ(orderPosition(order.operation), orderPosition(operation))) return;
+function compareWithOrder(order: MergedWrite, operation: Operation, report: ReportContradiction): void {
+  if (operation.op === "query") order.end = Math.min(order.end, endTimeOf(operation));
+  const fact = findDifferingField(order.operation, operation);
+  if (fact === undefined && !arePresentAndDiffer(orderPosition(order.operation), orderPosition(operation)))
+    return;
   const message = `order ${operation.number}: another ${fact ?? "position"}`;
   report("query-mismatch", message, [order.operation, operation], fact === undefined);
 }

@@ -9,9 +9,9 @@ import { formatVerdict, type VerifyResult, verifyHistory } from "./main.ts";
  */
 type Step = `${"buy" | "sell" | "read" | "refused" | "unknown"} ${number}` | "restock";
 
-const toTen = { when: 0, to: 10 };
+const refillToTenWhenEmpty = { when: 0, to: 10 };
 
-function verify(steps: readonly Step[], restock: unknown, positions = true): Promise<VerifyResult> {
+function verifySteps(steps: readonly Step[], restock: unknown, positions = true): Promise<VerifyResult> {
   const header = {
     complete: true,
     positions,
@@ -34,7 +34,7 @@ function verify(steps: readonly Step[], restock: unknown, positions = true): Pro
   return verifyHistory(Readable.from([text]), { smallest: true });
 }
 
-const cases: readonly (readonly [string, VerifyResult["kind"], readonly Step[]])[] = [
+const restockCases: readonly (readonly [string, VerifyResult["kind"], readonly Step[]])[] = [
   [
     "a sold-out item is sold again",
     "ok",
@@ -51,10 +51,10 @@ const cases: readonly (readonly [string, VerifyResult["kind"], readonly Step[]])
   ["an order is refused after a restock", "illegal", ["buy 10", "restock", "read 10", "refused 1"]],
 ];
 
-for (const [what, kind, steps] of cases) {
+for (const [what, kind, steps] of restockCases) {
   test(`if the market restocks sold-out items, the checkers' verdict is ${kind} when ${what}`, async () => {
     for (const positions of [true, false]) {
-      const result = await verify(steps, toTen, positions);
+      const result = await verifySteps(steps, refillToTenWhenEmpty, positions);
       const text = formatVerdict(result);
       assert.equal(result.kind, kind, text);
       assert.match(text, kind === "ok" ? /, values exact\n/ : /The first violation, reduced to \d operation/);
@@ -63,20 +63,20 @@ for (const [what, kind, steps] of cases) {
 }
 
 test("stock that reappears after selling out is a violation if the history's header declares no automatic restocks", async () => {
-  assert.equal((await verify(["buy 10", "restock", "read 10"], undefined)).kind, "illegal");
+  assert.equal((await verifySteps(["buy 10", "restock", "read 10"], undefined)).kind, "illegal");
 });
 
 test("if restocks cannot be inferred from the orders, the verdict lists the item as not checked exactly", async () => {
   const unclear: readonly (readonly [readonly Step[], object])[] = [
-    [["buy 7", "unknown 3", "restock", "read 10"], toTen],
-    [["buy 10", "restock", "sell 1", "read 11"], toTen],
+    [["buy 7", "unknown 3", "restock", "read 10"], refillToTenWhenEmpty],
+    [["buy 10", "restock", "sell 1", "read 11"], refillToTenWhenEmpty],
     [["buy 8", "restock", "read 10"], { when: 2, to: 10 }],
   ];
   for (const [steps, rule] of unclear)
-    assert.match(formatVerdict(await verify(steps, rule)), /^ok: .*values exact except .*: tux\n/);
+    assert.match(formatVerdict(await verifySteps(steps, rule)), /^ok: .*values exact except .*: tux\n/);
 });
 
 test('a malformed "restock" field in a history\'s header is reported as an error in line 1', async () => {
   for (const rule of [null, 7, { when: 0 }, { when: 5, to: 5 }])
-    assert.match(formatVerdict(await verify(["buy 1"], rule)), /^line 1: "restock" needs/m);
+    assert.match(formatVerdict(await verifySteps(["buy 1"], rule)), /^line 1: "restock" needs/m);
 });

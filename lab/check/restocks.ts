@@ -8,27 +8,27 @@
  * linearizability search can use them. If they cannot be inferred, the item is checked as in an incomplete history.
  */
 import {
+  availableUnitsDelta,
   type HistoryHeader,
   type InitialItem,
   isWrite,
-  type MarketRules,
+  type MarketLimits,
   type Operation,
   type Recording,
-  sharesOf,
-  unitsOf,
+  splitIntoItemShares,
 } from "./history.ts";
 
-interface Restock {
+interface RestockRule {
   readonly when: number;
   readonly to: number;
 }
 
 interface RestockingHeader extends HistoryHeader {
-  readonly rules?: MarketRules & { readonly restock?: Restock };
+  readonly rules?: MarketLimits & { readonly restock?: RestockRule };
 }
 
 /** The history as prepared for each of the two checkers, without the restock rule. */
-interface CheckedHistories {
+interface HistoriesPerChecker {
   readonly byPosition: Recording;
   readonly searched: Recording;
   /**
@@ -40,7 +40,7 @@ interface CheckedHistories {
 }
 
 /** Validates the header's restock rule. Returns an error message, or `undefined` if the rule is valid or absent. */
-export function restockFault({ rules: { restock } = {} }: RestockingHeader): string | undefined {
+export function findRestockRuleError({ rules: { restock } = {} }: RestockingHeader): string | undefined {
   if (restock === undefined) return undefined;
   const { when, to } = { ...restock };
   const isRule = Number.isSafeInteger(when) && Number.isSafeInteger(to) && when >= 0 && to > when;
@@ -49,7 +49,7 @@ export function restockFault({ rules: { restock } = {} }: RestockingHeader): str
     : `"restock" needs the non-negative integers "when" and "to", and "to" must be larger`;
 }
 
-export function accountForRestocks(history: Recording): CheckedHistories {
+export function accountForRestocks(history: Recording): HistoriesPerChecker {
   const { operations } = history;
   const { rules: { restock, ...rules } = {}, initial = [], ...claims }: RestockingHeader = history.header;
   if (restock === undefined)
@@ -57,7 +57,7 @@ export function accountForRestocks(history: Recording): CheckedHistories {
   const last = operations.reduce((time, { start, end }) => Math.max(time, end ?? start), 0);
   const market = operations.reduce((highest, { client }) => Math.max(highest, client), 0) + 1;
   const possible = operations.filter((one) => isWrite(one) && !isRefused(one));
-  const shares = possible.flatMap((write) => sharesOf(write).map(({ item }) => ({ item, write })));
+  const shares = possible.flatMap((write) => splitIntoItemShares(write).map(({ item }) => ({ item, write })));
   const byItem = Map.groupBy(shares, ({ item }) => item);
   const restocked: string[] = [];
   const unexplained: string[] = [];
@@ -65,13 +65,16 @@ export function accountForRestocks(history: Recording): CheckedHistories {
   for (const beginning of initial) {
     const { item, quantity } = beginning;
     const writes = (byItem.get(item) ?? []).map(({ write }) => write);
-    const least = writes.reduce((units, write) => units + Math.min(0, unitsFor(item, write)), quantity);
+    const least = writes.reduce(
+      (units, write) => units + Math.min(0, stockDeltaForItem(item, write)),
+      quantity,
+    );
     if (least > restock.when) continue;
     restocked.push(item);
     // Restocks can be inferred only at a threshold of 0. Above 0, a restock may come before or after the next order.
     if (restock.when > 0 || !writes.every(isPurchase)) unexplained.push(item);
     else {
-      for (const [start, end = last] of soldOutTimes(beginning, writes, restock.to))
+      for (const [start, end = last] of soldOutIntervals(beginning, writes, restock.to))
         inferred.push({
           client: market,
           op: "change",
@@ -103,9 +106,9 @@ const isRefused = ({ status }: Operation): boolean => status !== null && status 
 const isPurchase = ({ op, side, status }: Operation): boolean =>
   op === "order" && side === "buy" && status === 200;
 
-function unitsFor(item: string, write: Operation): number {
-  return sharesOf(write).reduce(
-    (units, share) => units + (share.item === item ? unitsOf(write, share) : 0),
+function stockDeltaForItem(item: string, write: Operation): number {
+  return splitIntoItemShares(write).reduce(
+    (units, share) => units + (share.item === item ? availableUnitsDelta(write, share) : 0),
     0,
   );
 }
@@ -115,7 +118,7 @@ function unitsFor(item: string, write: Operation): number {
  * that took the last unit to the end of the next purchase, if any. If the stock goes below zero, no restock is
  * inferred, so that the linearizability search detects the overselling.
  */
-function* soldOutTimes(
+function* soldOutIntervals(
   { item, quantity }: InitialItem,
   purchases: readonly Operation[],
   to: number,
@@ -126,7 +129,7 @@ function* soldOutTimes(
   for (const [, answers] of [...byNumber].sort(([a], [b]) => a - b)) {
     const first = answers.reduce((a, b) => (b.start < a.start ? b : a));
     if (left === 0) yield [since, Math.max(since, first.end ?? 0)];
-    left = (left === 0 ? to : left) + unitsFor(item, first);
+    left = (left === 0 ? to : left) + stockDeltaForItem(item, first);
     since = first.start;
   }
   if (left === 0) yield [since, undefined];

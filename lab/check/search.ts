@@ -14,10 +14,10 @@
  *   impossible without it, or that begins after the expiry was reported.
  */
 import type { Operation } from "./history.ts";
-import { type ItemAction, type ItemState, isTooLate, step } from "./item-model.ts";
+import { applyItemAction, type ItemAction, type ItemState, isActionNoLongerPossible } from "./item-model.ts";
 
 /** An operation that the search must linearize at one moment in [start, end], with its action on the item. */
-export interface Task {
+export interface SearchTask {
   /** The task's index in the list of all tasks. */
   readonly index: number;
   readonly operation: Operation;
@@ -30,7 +30,7 @@ export interface Task {
  * A group of orders with unknown outcome that differ only in their start times. If the search needs one of them, the
  * earliest will do. So it uses them by start time, and only tracks how many it has used.
  */
-export interface Shape {
+export interface UnknownOrderGroup {
   /** The units that each of these orders adds to the stock, negative if it removes units. */
   readonly units: number;
   /** The orders, sorted by start time. */
@@ -43,15 +43,15 @@ export interface ItemTasks {
   readonly isExact: boolean;
   readonly initial: ItemState;
   /** The tasks, sorted by start time. */
-  readonly tasks: readonly Task[];
-  readonly shapes: readonly Shape[];
+  readonly tasks: readonly SearchTask[];
+  readonly shapes: readonly UnknownOrderGroup[];
 }
 
 /** A linearized operation, with the state after it. */
-interface Step {
+interface LinearizedStep {
   readonly operation: Operation;
   readonly state: ItemState;
-  readonly previous: Step | undefined;
+  readonly previous: LinearizedStep | undefined;
 }
 
 interface StateBeforeOptionalStep {
@@ -63,13 +63,13 @@ interface StateBeforeOptionalStep {
   readonly until: number;
 }
 
-interface Configuration {
+interface SearchConfiguration {
   readonly state: ItemState;
   /** The tasks that may be linearized next: each began before any other remaining task ended. */
-  readonly open: readonly Task[];
+  readonly open: readonly SearchTask[];
   /** The index of the first task that is neither linearized nor in `open`. */
   readonly next: number;
-  readonly last: Step | undefined;
+  readonly last: LinearizedStep | undefined;
   /** The state before the last step, if that step was an order with unknown outcome or an expiry. */
   readonly unaided: StateBeforeOptionalStep | undefined;
   /**
@@ -84,7 +84,7 @@ export interface DeadEnd {
   /** The number of linearized operations. */
   readonly placed: number;
   /** The last few linearized operations, in order. */
-  readonly last: readonly Step[];
+  readonly last: readonly LinearizedStep[];
   readonly state: ItemState;
   /** The operation that must be linearized next, but is impossible in `state`. */
   readonly stuck: Operation;
@@ -98,16 +98,16 @@ export type SearchResult =
   | { readonly kind: "undecided"; readonly configurations: number };
 
 /** The maximum number of linearized operations that an explanation lists. */
-const stepsListedMax = 6;
+const maxListedSteps = 6;
 /**
- * For the memory limit: a configuration holds one counter per `Shape`, and this many counters take as much memory as
+ * For the memory limit: a configuration holds one counter per `UnknownOrderGroup`, and this many counters take as much memory as
  * all its other fields.
  */
-const shapesPerConfiguration = 16;
+const countersPerConfigurationSize = 16;
 
-export function search(item: ItemTasks, configurationsMax: number): SearchResult {
+export function searchLinearization(item: ItemTasks, configurationsMax: number): SearchResult {
   const { tasks, shapes, initial: state } = item;
-  const queue = new Queue();
+  const queue = new ConfigurationQueue();
   const seen = new Set<string>();
   let configurations = 0;
   const beginning = { state, open: [], next: 0, last: undefined, unaided: undefined, isTried: false };
@@ -119,38 +119,42 @@ export function search(item: ItemTasks, configurationsMax: number): SearchResult
     if (one.isTried) {
       const aided = [...successorsByExpiry(item, one), ...successorsByUnknownOrder(item, one)];
       for (const next of aided) queue.add(next);
-      configurations += aided.length * Math.ceil(shapes.length / shapesPerConfiguration);
+      configurations += aided.length * Math.ceil(shapes.length / countersPerConfigurationSize);
       continue;
     }
     if (linearizedCount(one) > linearizedCount(furthest)) furthest = one;
-    const key = keyOf(one);
-    if (seen.has(key) || one.open.some(({ act }) => isTooLate(one.state, act))) continue;
+    const key = configurationCacheKey(one);
+    if (seen.has(key) || one.open.some(({ act }) => isActionNoLongerPossible(one.state, act))) continue;
     seen.add(key);
     configurations++;
     for (const next of successorsByTask(item, one)) queue.add(next);
     if (shapes.length > 0 || one.open.some(isExpiry)) queue.add({ ...one, isTried: true });
   }
-  return { kind: "illegal", configurations, deadEnd: deadEndOf(furthest) };
+  return { kind: "illegal", configurations, deadEnd: toDeadEnd(furthest) };
 }
 
-function keyOf({ state, open, next }: Configuration): string {
+function configurationCacheKey({ state, open, next }: SearchConfiguration): string {
   const { quantity, volume, price, used } = state;
   return `${next} ${open.map(({ index }) => index)} ${used} ${quantity} ${volume} ${price}`;
 }
 
-const isExpiry = ({ act }: Task): boolean => act.kind === "expired";
+const isExpiry = ({ act }: SearchTask): boolean => act.kind === "expired";
 
 /**
  * Returns one successor configuration for each open task that is possible in the current state. Expiries are left to
  * `successorsByExpiry`.
  */
-function successorsByTask({ tasks }: ItemTasks, one: Configuration): Configuration[] {
+function successorsByTask({ tasks }: ItemTasks, one: SearchConfiguration): SearchConfiguration[] {
   const { state, open, unaided, last: previous } = one;
   return open.flatMap((task) => {
     const { operation, act } = task;
-    const after = isExpiry(task) ? undefined : step(state, act);
+    const after = isExpiry(task) ? undefined : applyItemAction(state, act);
     if (after === undefined) return [];
-    if (unaided !== undefined && task.start <= unaided.until && step(unaided.state, act) !== undefined)
+    if (
+      unaided !== undefined &&
+      task.start <= unaided.until &&
+      applyItemAction(unaided.state, act) !== undefined
+    )
       return [];
     const last = { operation, state: after, previous };
     const left = open.filter((other) => other !== task);
@@ -159,14 +163,14 @@ function successorsByTask({ tasks }: ItemTasks, one: Configuration): Configurati
 }
 
 /** Returns one successor configuration for each open expiry whose hold has already been linearized. */
-function successorsByExpiry({ tasks }: ItemTasks, one: Configuration): Configuration[] {
+function successorsByExpiry({ tasks }: ItemTasks, one: SearchConfiguration): SearchConfiguration[] {
   const { state, open, last: previous } = one;
   return open.filter(isExpiry).flatMap((task) => {
     const { operation, act, end: until } = task;
     const isMade = !open.some(
       (other) => other.operation.op === "hold" && other.operation.hold === operation.hold,
     );
-    const after = isMade ? step(state, act) : undefined;
+    const after = isMade ? applyItemAction(state, act) : undefined;
     if (after === undefined) return [];
     const left = open.filter((other) => other !== task);
     const last = { operation, state: after, previous };
@@ -184,10 +188,13 @@ function successorsByExpiry({ tasks }: ItemTasks, one: Configuration): Configura
 }
 
 /**
- * Returns one successor configuration for each `Shape`, in which the next of its orders with unknown outcome takes
+ * Returns one successor configuration for each `UnknownOrderGroup`, in which the next of its orders with unknown outcome takes
  * effect.
  */
-function successorsByUnknownOrder({ tasks, shapes }: ItemTasks, one: Configuration): Configuration[] {
+function successorsByUnknownOrder(
+  { tasks, shapes }: ItemTasks,
+  one: SearchConfiguration,
+): SearchConfiguration[] {
   const { state, open, last: previous } = one;
   const deadline = Math.min(...open.map(({ end }) => end));
   return shapes.flatMap(({ units, orders }, shape) => {
@@ -210,10 +217,13 @@ function successorsByUnknownOrder({ tasks, shapes }: ItemTasks, one: Configurati
   });
 }
 
-const linearizedCount = ({ next, open }: Configuration): number => next - open.length;
+const linearizedCount = ({ next, open }: SearchConfiguration): number => next - open.length;
 
 /** Opens the tasks that may now come next, and at once linearizes every observation that matches the state. */
-function linearizeObservations(tasks: readonly Task[], configuration: Configuration): Configuration {
+function linearizeObservations(
+  tasks: readonly SearchTask[],
+  configuration: SearchConfiguration,
+): SearchConfiguration {
   const { state } = configuration;
   let { open, next, last, unaided } = configuration;
   for (let isDone = false; !isDone; ) {
@@ -228,7 +238,7 @@ function linearizeObservations(tasks: readonly Task[], configuration: Configurat
         act.kind === "placed" ||
         act.kind === "amended" ||
         act.kind === "expired" ||
-        step(state, act) !== state
+        applyItemAction(state, act) !== state
       )
         return true;
       last = { operation, state, previous: last };
@@ -244,35 +254,38 @@ function linearizeObservations(tasks: readonly Task[], configuration: Configurat
  * A priority queue of search configurations: the one with the most linearized operations comes first, and ties are
  * first in, first out.
  */
-class Queue {
-  readonly #levels = new Map<number, { readonly added: Configuration[]; taken: number }>();
-  #highest = 0;
+class ConfigurationQueue {
+  readonly #queuesByLinearizedCount = new Map<
+    number,
+    { readonly added: SearchConfiguration[]; taken: number }
+  >();
+  #highestLinearizedCount = 0;
 
-  add(one: Configuration): void {
+  add(one: SearchConfiguration): void {
     const level = linearizedCount(one);
-    const known = this.#levels.get(level);
-    if (known === undefined) this.#levels.set(level, { added: [one], taken: 0 });
+    const known = this.#queuesByLinearizedCount.get(level);
+    if (known === undefined) this.#queuesByLinearizedCount.set(level, { added: [one], taken: 0 });
     else known.added.push(one);
-    this.#highest = Math.max(this.#highest, level);
+    this.#highestLinearizedCount = Math.max(this.#highestLinearizedCount, level);
   }
 
-  take(): Configuration | undefined {
-    for (; this.#highest >= 0; this.#highest--) {
-      const level = this.#levels.get(this.#highest);
+  take(): SearchConfiguration | undefined {
+    for (; this.#highestLinearizedCount >= 0; this.#highestLinearizedCount--) {
+      const level = this.#queuesByLinearizedCount.get(this.#highestLinearizedCount);
       const one = level?.added[level.taken++];
       if (one !== undefined) return one;
-      this.#levels.delete(this.#highest);
+      this.#queuesByLinearizedCount.delete(this.#highestLinearizedCount);
     }
     return undefined;
   }
 }
 
-function deadEndOf(one: Configuration): DeadEnd {
+function toDeadEnd(one: SearchConfiguration): DeadEnd {
   const { state, open } = one;
-  const last: Step[] = [];
-  for (let step = one.last; step !== undefined && last.length < stepsListedMax; step = step.previous)
+  const last: LinearizedStep[] = [];
+  for (let step = one.last; step !== undefined && last.length < maxListedSteps; step = step.previous)
     last.unshift(step);
-  const tooLate = open.find(({ act }) => isTooLate(state, act));
+  const tooLate = open.find(({ act }) => isActionNoLongerPossible(state, act));
   const stuck = tooLate ?? open.reduce((a, b) => (b.end < a.end ? b : a));
   return {
     placed: linearizedCount(one),

@@ -2,11 +2,11 @@
  * A *sequential object* is a group of items that one request can change together, so that their history cannot be
  * checked item by item. It has a model of its own, and both checkers check it as a whole.
  */
-import { endOf, isWrite, type Operation } from "./history.ts";
-import type { Requests } from "./requests.ts";
+import { endTimeOf, isWrite, type Operation } from "./history.ts";
+import type { MergedRequests } from "./requests.ts";
 
 /** An answered operation that took effect at one moment from `start` to `end`. */
-export interface Call {
+export interface ObjectCall {
   readonly operation: Operation;
   readonly start: number;
   readonly end: number;
@@ -19,7 +19,7 @@ export interface SequentialObject<State = unknown> {
   /** Whether the operation is about this object. */
   has(operation: Operation): boolean;
   /** The state after the call, or why its answer is impossible. */
-  step(state: State, call: Call): { readonly state: State } | { readonly fault: string };
+  step(state: State, call: ObjectCall): { readonly state: State } | { readonly fault: string };
   /** Returns every state that can result from one event without a request, such as a hold's expiry, by `time`. */
   unrequested(state: State, time: number): readonly State[];
   /**
@@ -29,18 +29,18 @@ export interface SequentialObject<State = unknown> {
 }
 
 /** Whether the call is a read or a refused write, and so changes nothing. */
-export const isObservation = ({ operation }: Call): boolean =>
+export const isObservation = ({ operation }: ObjectCall): boolean =>
   !isWrite(operation) || operation.status !== 200;
 
 /**
  * Returns the object's checkable calls, sorted by start time. A write with unknown outcome leaves the state unknown, so
  * the calls that begin after it are left out. `unknownFrom` is that write's start.
  */
-export function callsOf(
+export function collectCheckableCalls(
   object: SequentialObject,
   operations: readonly Operation[],
-  { writes }: Requests,
-): { readonly calls: readonly Call[]; readonly unknownFrom: number } {
+  { writes }: MergedRequests,
+): { readonly calls: readonly ObjectCall[]; readonly unknownFrom: number } {
   const own = writes.filter(({ operation }) => object.has(operation));
   const unknownFrom = own.reduce(
     (first, { outcome, start }) => (outcome === "unknown" ? Math.min(first, start) : first),
@@ -48,7 +48,7 @@ export function callsOf(
   );
   const reads = operations
     .filter((operation) => object.has(operation) && !isWrite(operation) && operation.status === 200)
-    .map((operation) => ({ operation, start: operation.start, end: endOf(operation) }));
+    .map((operation) => ({ operation, start: operation.start, end: endTimeOf(operation) }));
   const calls = [...own.filter(({ outcome }) => outcome === "done" || outcome === "refused"), ...reads]
     .filter(({ start }) => start < unknownFrom)
     .sort((a, b) => a.start - b.start);

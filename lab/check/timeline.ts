@@ -7,16 +7,16 @@
  *
  *     A * order FishCo buy 2 → position 12, number 4 …
  */
-import { endOf, type Operation, type OrderedLine, type Recording, splitListRows } from "./history.ts";
+import { endTimeOf, type Operation, type OrderedLine, type Recording, splitListRows } from "./history.ts";
 
 /** The width of the timeline's bars area, in terminal columns. */
 const timelineColumns = 72;
 /** How many leading characters of a hold's id the timeline's legend shows. */
-const holdCharacters = 8;
+const shownHoldIdLength = 8;
 /** The maximum number of concurrent operations that are drawn beside the contradicting ones. */
-const neighboursMax = 10;
+const maxConcurrentOperationsDrawn = 10;
 /** The most rows of a "list" operation that the timeline's legend shows. */
-const rowsMax = 3;
+const maxLegendListRows = 3;
 
 interface DiagramEntry {
   readonly operation: Operation;
@@ -26,7 +26,7 @@ interface DiagramEntry {
 /**
  * Custom text for a timeline: the label of its rows (by default "client"), and how its legend describes an operation.
  */
-interface Wording {
+interface TimelineWording {
   readonly rowName: string;
   readonly describe: (operation: Operation) => string;
 }
@@ -35,12 +35,17 @@ interface Wording {
  * Draws the contradicting operations (`culprits`) and their neighbours as a text timeline with a legend. Without
  * `wording`, the legend shows each operation's recorded fields and times.
  */
-export function timeline(history: Recording, culprits: readonly Operation[], wording?: Wording): string {
+export function drawTimeline(
+  history: Recording,
+  culprits: readonly Operation[],
+  wording?: TimelineWording,
+): string {
   const finite = culprits.map(({ end }) => end).filter((end) => end !== null);
   const from = Math.min(...culprits.map(({ start }) => start));
   const to = Math.max(from, ...finite, ...culprits.map(({ start }) => start));
   const drawn: DiagramEntry[] = culprits.map((operation) => ({ operation, culprit: true }));
-  for (const operation of neighbours(history, culprits, from, to)) drawn.push({ operation, culprit: false });
+  for (const operation of findConcurrentOperations(history, culprits, from, to))
+    drawn.push({ operation, culprit: false });
   drawn.sort((a, b) => a.operation.start - b.operation.start);
   // An operation with unknown outcome may have begun long before the others, so its bar is cut off at the left edge.
   const left = Math.max(
@@ -50,16 +55,16 @@ export function timeline(history: Recording, culprits: readonly Operation[], wor
   const right = Math.max(to, ...drawn.map(({ operation }) => operation.end ?? operation.start));
   const legend = drawn.map(({ operation, culprit }, index) => {
     const text = wording?.describe(operation) ?? legendText(operation, index, drawn);
-    return `${letter(index)} ${culprit ? "*" : " "} ${text}`;
+    return `${operationLetter(index)} ${culprit ? "*" : " "} ${text}`;
   });
-  return [...rows(drawn, left, right, wording?.rowName), "", ...legend].join("\n");
+  return [...drawClientRows(drawn, left, right, wording?.rowName), "", ...legend].join("\n");
 }
 
 /**
  * Returns operations on the same items that overlap the contradicting ones in time, by descending end time. Unanswered
  * operations come last.
  */
-function neighbours(
+function findConcurrentOperations(
   { operations }: Recording,
   culprits: readonly Operation[],
   from: number,
@@ -70,18 +75,23 @@ function neighbours(
   const items = new Set(culprits.flatMap(itemsOf));
   const marks = new Set(culprits.map(({ client, start }) => `${client} ${start}`));
   return operations
-    .filter((one) => one.start <= to && endOf(one) >= from && !marks.has(`${one.client} ${one.start}`))
+    .filter((one) => one.start <= to && endTimeOf(one) >= from && !marks.has(`${one.client} ${one.start}`))
     .flatMap((one) => [one, ...splitListRows(one)])
     .filter((one) => itemsOf(one).some((item) => items.has(item)))
     .sort((a, b) => (b.end ?? -1) - (a.end ?? -1))
-    .slice(0, neighboursMax);
+    .slice(0, maxConcurrentOperationsDrawn);
 }
 
 /** Labels operations from A to Z, then from a to z. */
-const letter = (index: number): string => String.fromCharCode((index < 26 ? 65 : 97) + (index % 26));
+const operationLetter = (index: number): string => String.fromCharCode((index < 26 ? 65 : 97) + (index % 26));
 
 /** Draws the timeline's bars: one text row for each client, or several if the client's operations overlap. */
-function rows(drawn: readonly DiagramEntry[], left: number, right: number, rowName = "client"): string[] {
+function drawClientRows(
+  drawn: readonly DiagramEntry[],
+  left: number,
+  right: number,
+  rowName = "client",
+): string[] {
   const column = (time: number): number =>
     right === left ? 0 : Math.round(((time - left) / (right - left)) * (timelineColumns - 1));
   const byRow = new Map<string, string[]>();
@@ -91,7 +101,7 @@ function rows(drawn: readonly DiagramEntry[], left: number, right: number, rowNa
     const bar = Array.from({ length: end - start + 1 }, () => "-");
     bar[0] = operation.start < left ? "<" : "|";
     bar[bar.length - 1] = operation.end === null ? ">" : "|";
-    bar[Math.floor(bar.length / 2)] = letter(index);
+    bar[Math.floor(bar.length / 2)] = operationLetter(index);
     for (let row = 0; ; row++) {
       const name = `${rowName} ${operation.client}${"'".repeat(row)}`;
       const cells = byRow.get(name) ?? [];
@@ -112,7 +122,7 @@ function rows(drawn: readonly DiagramEntry[], left: number, right: number, rowNa
 function legendText(operation: Operation, index: number, all: readonly DiagramEntry[]): string {
   const { start, end, key } = operation;
   const first = key === undefined ? index : all.findIndex((one) => one.operation.key === key);
-  const repeated = first === index ? "" : `, with the same key as ${letter(first)}`;
+  const repeated = first === index ? "" : `, with the same key as ${operationLetter(first)}`;
   return `${describeOperation(operation)}${repeated} [${start} … ${end ?? "never"}]`;
 }
 
@@ -132,7 +142,7 @@ export function describeOperation(operation: Operation): string {
   const { op, item, side, quantity, delta, priceMinor, number, position, status, cancelled, value, lines } =
     operation;
   const { hold, expiresIn, state, reason, rows = [] } = operation;
-  if (op === "expire-hold") return `hold ${hold?.slice(0, holdCharacters)} expires`;
+  if (op === "expire-hold") return `hold ${hold?.slice(0, shownHoldIdLength)} expires`;
   if (operation.linked !== undefined) {
     const { request, answer = "no answer" } = operation.linked;
     return `${JSON.stringify(request)} → position ${position ?? "none"}, ${JSON.stringify(answer)}`;
@@ -144,7 +154,7 @@ export function describeOperation(operation: Operation): string {
     delta === undefined ? undefined : `by ${delta}`,
     priceMinor === undefined ? undefined : `to the price ${priceMinor}`,
     isOfOrder ? `#${number}` : undefined,
-    hold === undefined ? undefined : `of hold ${hold.slice(0, holdCharacters)}`,
+    hold === undefined ? undefined : `of hold ${hold.slice(0, shownHoldIdLength)}`,
     expiresIn === undefined ? undefined : `for ${expiresIn} s`,
   ].filter((part) => part !== undefined);
   const answer = [
@@ -157,8 +167,10 @@ export function describeOperation(operation: Operation): string {
       : [lines === undefined || item === undefined ? reason : `${reason} of ${item}`]),
     ...(cancelled === undefined ? [] : [cancelled ? "cancelled" : "not cancelled"]),
     ...describeFields(value),
-    ...rows.slice(0, rowsMax).map(({ item, ...shown }) => `${item} (${describeFields(shown).join(", ")})`),
-    ...(rows.length > rowsMax ? ["…"] : []),
+    ...rows
+      .slice(0, maxLegendListRows)
+      .map(({ item, ...shown }) => `${item} (${describeFields(shown).join(", ")})`),
+    ...(rows.length > maxLegendListRows ? ["…"] : []),
   ];
   return `${asked.join(" ")} → ${answer.join(", ")}`;
 }

@@ -8,18 +8,24 @@
  * This is the checker's own model of a market; it shares no code with the service.
  */
 import { Cursor } from "./cursor.ts";
-import { differ, type Operation, positionOf, type Recording, sharesOf } from "./history.ts";
-import { type ItemHistory, isTrade, itemHistories } from "./item-history.ts";
+import {
+  arePresentAndDiffer,
+  type Operation,
+  positionOf,
+  type Recording,
+  splitIntoItemShares,
+} from "./history.ts";
+import { type ItemHistory, isTrade, splitHistoryByItem } from "./item-history.ts";
 import type { PositionLowerBounds } from "./real-time.ts";
-import { replay } from "./replay.ts";
-import { orderPosition, type Requests } from "./requests.ts";
-import type { Findings } from "./verdict.ts";
+import { replayItem } from "./replay.ts";
+import { type MergedRequests, orderPosition } from "./requests.ts";
+import type { ViolationCollector } from "./verdict.ts";
 
-export function checkValues(
+export function checkItemValues(
   history: Recording,
-  requests: Requests,
+  requests: MergedRequests,
   floors: PositionLowerBounds,
-  findings: Findings,
+  findings: ViolationCollector,
 ): void {
   const { complete, rules = {} } = history.header;
   const orders = new Map<number, Operation>();
@@ -27,11 +33,11 @@ export function checkValues(
     const position = orderPosition(operation);
     if (position !== undefined) orders.set(position, operation);
   }
-  for (const item of itemHistories(history, requests, floors)) {
+  for (const item of splitHistoryByItem(history, requests, floors)) {
     const before = findings.total;
-    checkSamePosition(item, orders, complete, findings);
+    checkValuesAtSamePosition(item, orders, complete, findings);
     if (!complete) checkVolumes(item, findings);
-    else if (findings.total === before) replay(item, rules, findings);
+    else if (findings.total === before) replayItem(item, rules, findings);
   }
 }
 
@@ -39,11 +45,11 @@ export function checkValues(
  * Checks three rules: all answers at one log position show the same values of the item; a read at an order's position
  * shows that order's price; and a read never reports the position of an order for another item.
  */
-function checkSamePosition(
+function checkValuesAtSamePosition(
   { name, effects, unknown, shown }: ItemHistory,
   orders: ReadonlyMap<number, Operation>,
   isComplete: boolean,
-  findings: Findings,
+  findings: ViolationCollector,
 ): void {
   // An order that is known only from a query may come from an unrecorded or unanswered confirmation of a hold, and then
   // has the hold's price.
@@ -57,7 +63,7 @@ function checkSamePosition(
     if ((value.quantity ?? 0) < 0) findings.add("negative-stock", `${name}: ${value.quantity}`, [operation]);
     if (operation.status !== 200) continue;
     const isChanged = (["quantity", "volume", "priceMinor"] as const).some((fact) => {
-      return previous?.position === here && differ(previous.value?.[fact], value[fact]);
+      return previous?.position === here && arePresentAndDiffer(previous.value?.[fact], value[fact]);
     });
     if (isChanged)
       findings.add("value-changed", `${name} has two values at position ${here}`, [previous, operation]);
@@ -69,12 +75,12 @@ function checkSamePosition(
     const effect = effects[next];
     if (effect?.position !== here) {
       const order = orders.get(here);
-      if (order === undefined || sharesOf(order).length === 0) continue;
+      if (order === undefined || splitIntoItemShares(order).length === 0) continue;
       const message = `position ${here} belongs to an order of an item other than ${name}`;
       findings.add("foreign-position", message, [order, operation]);
     } else if (
       reportsCurrentPrice(effect.operation, isConfirmed) &&
-      differ(effect.share.priceMinor, value.priceMinor)
+      arePresentAndDiffer(effect.share.priceMinor, value.priceMinor)
     ) {
       const message = `${name}: the order at position ${here} had another price`;
       findings.add("value", message, [effect.operation, operation]);
@@ -94,7 +100,7 @@ const reportsCurrentPrice = ({ op }: Operation, isConfirmed: boolean): boolean =
  * For incomplete histories: checks that between two reads the item's traded volume rises by at least the units of the
  * known orders.
  */
-function checkVolumes({ name, effects, shown }: ItemHistory, findings: Findings): void {
+function checkVolumes({ name, effects, shown }: ItemHistory, findings: ViolationCollector): void {
   const passed = new Cursor(effects);
   let previous: Operation | undefined;
   let units = 0;

@@ -2,7 +2,7 @@
 import type { Operation, Recording } from "./history.ts";
 
 /** Maps the name of each checker rule to its requirement, which is printed with a violation. */
-export const rules = {
+export const checkerRules = {
   "duplicate-number": "two different orders never have the same number",
   "duplicate-position": "two different orders, cancellations or changes never have the same position",
   "number-order": "order numbers rise with positions",
@@ -48,38 +48,38 @@ export const rules = {
   linearizable: "a sequential execution of the operations explains all answers",
 } as const satisfies Record<string, string>;
 
-export type Rule = keyof typeof rules;
+export type CheckerRule = keyof typeof checkerRules;
 
 export interface Violation {
-  readonly rule: Rule;
+  readonly rule: CheckerRule;
   readonly message: string;
   /** The contradicting operations, at least one. */
   readonly operations: readonly Operation[];
 }
 
-export type Counts = Readonly<ReturnType<typeof countOf>>;
+export type OperationCounts = Readonly<ReturnType<typeof countOperations>>;
 
 export type Verdict =
-  | ({ readonly kind: "ok" } & Counts)
+  | ({ readonly kind: "ok" } & OperationCounts)
   | ({
       readonly kind: "illegal";
       readonly violations: readonly Violation[];
       readonly violationsTotal: number;
-    } & Counts);
+    } & OperationCounts);
 
 /** The maximum number of violations per rule that are described in full. Further ones are only counted. */
 const violationsPerRuleMax = 10;
 
 /** Collects a checker's violations. It counts all of them, but keeps only the first few for each checker rule. */
-export class Findings {
+export class ViolationCollector {
   readonly violations: Violation[] = [];
   total = 0;
-  readonly #perRule = new Map<Rule, number>();
+  readonly #countsByRule = new Map<CheckerRule, number>();
 
-  add(rule: Rule, message: string, operations: readonly (Operation | undefined)[]): void {
+  add(rule: CheckerRule, message: string, operations: readonly (Operation | undefined)[]): void {
     this.total++;
-    const before = this.#perRule.get(rule) ?? 0;
-    this.#perRule.set(rule, before + 1);
+    const before = this.#countsByRule.get(rule) ?? 0;
+    this.#countsByRule.set(rule, before + 1);
     if (before >= violationsPerRuleMax) return;
     const involved = [...new Set(operations.filter((operation) => operation !== undefined))];
     // A list's rows are omitted: there can be many, and the message already describes the wrong row.
@@ -89,7 +89,7 @@ export class Findings {
 }
 
 /** Counts a history's operations by kind, for the summary of a verdict. */
-export function countOf({ header, operations }: Recording) {
+export function countOperations({ header, operations }: Recording) {
   const items = new Set<string>();
   const counts = new Map<Operation["op"], number>();
   const count = (op: Operation["op"]): number => counts.get(op) ?? 0;

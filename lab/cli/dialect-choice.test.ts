@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
-import { type Answer, type SeenRequest, startFakeHttp } from "../../src/client/fake-http.test-support.ts";
+import { type FakeAnswer, type SeenRequest, startFakeHttp } from "../../src/client/fake-http.test-support.ts";
 import { FakeMarket } from "../../src/client/fake-market.test-support.ts";
 import { startFakeService } from "../../src/client/fake-service.test-support.ts";
 import { verifyHistory } from "../check/main.ts";
 import { bazaar } from "../harness/processes.ts";
-import { dialectOf } from "../shopper/dialects/all.ts";
+import { resolveDialect } from "../shopper/dialects/all.ts";
 import { fakeSystems } from "../shopper/dialects/fakes.test-support.ts";
 import { startShop } from "../shopper/main.ts";
 import { shopExitCode } from "../shopper/report.ts";
@@ -19,28 +19,28 @@ const [example, errors] = [...guide.matchAll(/```json\n(.*?)```/gs)].map(([, jso
 
 const directory = mkdtempSync(join(tmpdir(), "bazaar-mapping-"));
 after(() => rmSync(directory, { recursive: true }));
-const record = join(directory, "history.jsonl");
+const historyPath = join(directory, "history.jsonl");
 
-function saved(content: unknown): string {
+function writeMappingFile(content: unknown): string {
   const path = join(directory, "mine.json");
   writeFileSync(path, Buffer.isBuffer(content) ? content : JSON.stringify(content));
   return path;
 }
 
-const changed = (call: string, fields: object): object => ({
+const exampleWithChangedCall = (call: string, fields: object): object => ({
   ...example,
   [call]: { ...example[call], ...fields },
 });
 
-type Server = (seen: SeenRequest, body: string) => Answer;
+type FakeServerHandler = (seen: SeenRequest, body: string) => FakeAnswer;
 
-async function serve(t: TestContext, server: Server): Promise<string> {
+async function startFakeServer(t: TestContext, server: FakeServerHandler): Promise<string> {
   const service = await startFakeHttp(server);
   t.after(() => service.close());
   return service.url;
 }
 
-function stockServer(): Server {
+function stockServer(): FakeServerHandler {
   const market = new FakeMarket(fakeSystems.asterix.market);
   return (seen, body) => fakeSystems.asterix.answer(market, seen, body);
 }
@@ -49,7 +49,10 @@ function stockServer(): Server {
  * Returns the handler of a fake toy store with an unusual API: it takes orders as forms, confirms them with status 201
  * and a bare number, and sends the stock as a string. `fault` makes it misbehave.
  */
-function toyServer(errorStatus: number, fault?: "stale cache" | "false refusal" | "overselling"): Server {
+function toyServer(
+  errorStatus: number,
+  fault?: "stale cache" | "false refusal" | "overselling",
+): FakeServerHandler {
   let stock = 30;
   const orders: object[] = [];
   return ({ method, path }, body) => {
@@ -64,16 +67,20 @@ function toyServer(errorStatus: number, fault?: "stale cache" | "false refusal" 
   };
 }
 
-const toy = { toy: "{name}", n: "{quantity}" };
-const toys = {
+const toyOrderFields = { toy: "{name}", n: "{quantity}" };
+const toyStoreMapping = {
   items: ["Tom & Jerry"],
   lookup: { request: "GET /toys/{name}", reply: { left: "{quantity}" } },
-  order: { request: "POST /buy", form: toy, reply: "{number}", ...errors },
-  query: { request: "GET /order?id={number}", reply: toy },
+  order: { request: "POST /buy", form: toyOrderFields, reply: "{number}", ...errors },
+  query: { request: "GET /order?id={number}", reply: toyOrderFields },
 };
 
-async function check(t: TestContext, mapping: object, server: Server) {
-  const options = { url: await serve(t, server), dialect: await chooseDialect(saved(mapping)), record };
+async function shopAndVerify(t: TestContext, mapping: object, server: FakeServerHandler) {
+  const options = {
+    url: await startFakeServer(t, server),
+    dialect: await chooseDialect(writeMappingFile(mapping)),
+    record: historyPath,
+  };
   const report = await startShop({
     ...options,
     clients: 1,
@@ -83,12 +90,15 @@ async function check(t: TestContext, mapping: object, server: Server) {
     alone: true,
   }).done;
   assert.deepEqual([shopExitCode(report), report.ordersUnknown], [0, 0]);
-  return { report, verdict: (await verifyHistory(record)).kind };
+  return { report, verdict: (await verifyHistory(historyPath)).kind };
 }
 
 test("the `shop` and `verify` commands printed in your-own-server.md succeed against a correct server", async (t) => {
-  const url = await serve(t, stockServer());
-  const local: Record<string, string> = { "mine.json": saved(example), "history.jsonl": record };
+  const url = await startFakeServer(t, stockServer());
+  const local: Record<string, string> = {
+    "mine.json": writeMappingFile(example),
+    "history.jsonl": historyPath,
+  };
   let printed = "";
   for (const [, line = ""] of guide.matchAll(/^npm run bazaar -- (.*)$/gm)) {
     const words = line.split(" ").map((word) => (word.startsWith("http:") ? url : (local[word] ?? word)));
@@ -100,7 +110,7 @@ test("the `shop` and `verify` commands printed in your-own-server.md succeed aga
 });
 
 test("if a server's API is not the expected one, `shop` prints its reply and points to the guide on mapping files", async (t) => {
-  const url = await serve(t, () => ({ status: 200, body: { stock: 5 } }));
+  const url = await startFakeServer(t, () => ({ status: 200, body: { stock: 5 } }));
   const { code, stderr } = await bazaar("shop", "--url", url);
   assert.equal(code, 4);
   assert.match(stderr, /answers, but not as expected: GET .* 200 \{"stock":5\}\n.*your-own-server\.md/);
@@ -122,9 +132,9 @@ test("with a mapping file, `shop` can use a server that takes forms, sends numbe
     [200, "insufficient-stock"],
     [500, "Not enough toys"],
   ] as const) {
-    const { report, verdict } = await check(
+    const { report, verdict } = await shopAndVerify(
       t,
-      { ...toys, order: { ...toys.order, refused } },
+      { ...toyStoreMapping, order: { ...toyStoreMapping.order, refused } },
       toyServer(status),
     );
     assert.deepEqual(
@@ -136,14 +146,18 @@ test("with a mapping file, `shop` can use a server that takes forms, sends numbe
 
 for (const fault of ["stale cache", "false refusal", "overselling"] as const) {
   test(`\`verify\` detects ${fault} in a server described by a mapping file, even if the server has no order queries`, async (t) => {
-    const { report, verdict } = await check(t, { ...toys, query: undefined }, toyServer(200, fault));
+    const { report, verdict } = await shopAndVerify(
+      t,
+      { ...toyStoreMapping, query: undefined },
+      toyServer(200, fault),
+    );
     assert.deepEqual([verdict, report.everyOrderQueried], ["illegal", false]);
   });
 }
 
 test("`shop` fails if the mapping file lists an item for which the server answers 404", async (t) => {
   await assert.rejects(
-    check(t, { ...example, items: ["FishCo", "NoCo"] }, stockServer()),
+    shopAndVerify(t, { ...example, items: ["FishCo", "NoCo"] }, stockServer()),
     /NoCo was answered with 404/,
   );
 });
@@ -153,8 +167,10 @@ test("a mapping file in UTF-16 is accepted, and its request template is filled i
     request: "POST /{type}?s={name}",
     json: { a: ["{quantity}", "{quantity:text}"], s: "{name}" },
   };
-  const text = JSON.stringify({ ...changed("order", order), types: { buy: "B", sell: "S" } });
-  const dialect = dialectOf(await chooseDialect(saved(Buffer.from(`\ufeff${text}`, "utf16le"))));
+  const text = JSON.stringify({ ...exampleWithChangedCall("order", order), types: { buy: "B", sell: "S" } });
+  const dialect = resolveDialect(
+    await chooseDialect(writeMappingFile(Buffer.from(`\ufeff${text}`, "utf16le"))),
+  );
   assert.deepEqual(dialect.order.ask({ name: '"&{type}', quantity: 2, type: "sell" }), {
     method: "POST",
     path: "/S?s=%22%26%7Btype%7D",
@@ -167,22 +183,34 @@ test("an invalid mapping file is refused with a message that names the wrong fie
     [null, /the file must be an object/],
     [{ ...example, order: undefined }, /order is missing/],
     [{ ...example, items: ["a", "a"] }, /items must name at least one item, and none twice/],
-    [changed("order", { body: {} }), /order.body is unknown; the fields here are request, json/],
-    [changed("order", { form: {} }), /both "json" and "form"/],
-    [changed("order", { request: "GET /orders" }), /order.request must be a POST/],
-    [changed("order", { reply: "ok" }), /order.reply must contain \{number\}/],
-    [changed("order", { refused: [{ reply: "no" }] }), /order.refused.0.status is missing/],
-    [changed("lookup", { request: "GET stocks/{name}" }), /lookup.request must be GET or POST and a path/],
-    [changed("lookup", { request: "GET /stocks/<name>" }), /lookup must send \{name\}/],
-    [changed("lookup", { reply: "{quantiy}" }), /cannot contain \{quantiy\}; use \{quantity\}/],
-    [changed("lookup", { reply: ["{quantity}", "{quantity}"] }), /contains \{quantity\} twice/],
-    [changed("query", { reply: "{name} {quantity}" }), /query.reply must contain \{type\}/],
+    [
+      exampleWithChangedCall("order", { body: {} }),
+      /order.body is unknown; the fields here are request, json/,
+    ],
+    [exampleWithChangedCall("order", { form: {} }), /both "json" and "form"/],
+    [exampleWithChangedCall("order", { request: "GET /orders" }), /order.request must be a POST/],
+    [exampleWithChangedCall("order", { reply: "ok" }), /order.reply must contain \{number\}/],
+    [exampleWithChangedCall("order", { refused: [{ reply: "no" }] }), /order.refused.0.status is missing/],
+    [
+      exampleWithChangedCall("lookup", { request: "GET stocks/{name}" }),
+      /lookup.request must be GET or POST and a path/,
+    ],
+    [exampleWithChangedCall("lookup", { request: "GET /stocks/<name>" }), /lookup must send \{name\}/],
+    [
+      exampleWithChangedCall("lookup", { reply: "{quantiy}" }),
+      /cannot contain \{quantiy\}; use \{quantity\}/,
+    ],
+    [
+      exampleWithChangedCall("lookup", { reply: ["{quantity}", "{quantity}"] }),
+      /contains \{quantity\} twice/,
+    ],
+    [exampleWithChangedCall("query", { reply: "{name} {quantity}" }), /query.reply must contain \{type\}/],
     [Buffer.from('{"items": [], "items": []}'), /items appears twice/],
     [Buffer.from("{'items': []}"), /is not JSON: .*line 1/],
     [Buffer.from("[".repeat(20_000) + "]".repeat(20_000)), /nested more than 32/],
     [Buffer.alloc(70_000, " "), /more than 64 KiB/],
   ] as const) {
-    await assert.rejects(chooseDialect(saved(content)), { exitCode: 2, message });
+    await assert.rejects(chooseDialect(writeMappingFile(content)), { exitCode: 2, message });
   }
   await assert.rejects(chooseDialect("pigmy"), { advice: ["Did you mean --dialect pygmy?"] });
 });

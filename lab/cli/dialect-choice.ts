@@ -9,27 +9,27 @@ import { usageFailure } from "../../src/lib/command-line/command-failure.ts";
 import { nearest } from "../../src/lib/nearest.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
 import type { DialectChoice } from "../shopper/dialects/all.ts";
-import { mappedDialect } from "../shopper/dialects/mapped-dialect.ts";
+import { dialectFromMapping } from "../shopper/dialects/mapped-dialect.ts";
 import { parseMapping } from "../shopper/dialects/mapping.ts";
-import { printable } from "../shopper/reply-text.ts";
+import { replaceControlCharacters } from "../shopper/reply-text.ts";
 
-const fileBytesMax = 64 * 1024;
-const problemsShown = 20;
+const maxMappingFileBytes = 64 * 1024;
+const maxListedProblems = 20;
 
 export const mappingAdvice =
   "docs/course/your-own-server.md shows how to describe a server's API for --dialect FILE.";
 
-async function readText(path: string): Promise<string> {
-  const bytes = await buffer(createReadStream(path, { end: fileBytesMax })).catch((error: Error) => {
+async function readMappingFile(path: string): Promise<string> {
+  const bytes = await buffer(createReadStream(path, { end: maxMappingFileBytes })).catch((error: Error) => {
     const meant = nearest(path, dialectNames);
     throw usageFailure(
       `--dialect ${path} is neither one of ${dialectNames.join(", ")} nor a file that can be read: ${error.message}.`,
       meant === undefined ? mappingAdvice : `Did you mean --dialect ${meant}?`,
     );
   });
-  if (bytes.length > fileBytesMax)
+  if (bytes.length > maxMappingFileBytes)
     throw usageFailure(
-      `${path} has more than ${fileBytesMax / 1024} KiB, the limit for a mapping.`,
+      `${path} has more than ${maxMappingFileBytes / 1024} KiB, the limit for a mapping.`,
       mappingAdvice,
     );
   const saved = decodeTextFile(bytes);
@@ -41,11 +41,12 @@ async function readText(path: string): Promise<string> {
 export async function chooseDialect(choice: string): Promise<DialectChoice> {
   const builtin = dialectNames.find((name) => name === choice);
   if (builtin !== undefined) return builtin;
-  const read = parseJsonText(await readText(choice));
-  if (!read.ok) throw usageFailure(`${choice} is not JSON: ${printable(read.problem)}.`, mappingAdvice);
+  const read = parseJsonText(await readMappingFile(choice));
+  if (!read.ok)
+    throw usageFailure(`${choice} is not JSON: ${replaceControlCharacters(read.problem)}.`, mappingAdvice);
   const repeated = read.repeated.map((path) => `${path} appears twice; remove one of them`);
   const parsed = repeated.length > 0 ? repeated : parseMapping(read.value);
-  if (!Array.isArray(parsed)) return mappedDialect(choice, parsed);
-  const lines = parsed.slice(0, problemsShown).map((problem) => `  ${printable(problem)}`);
+  if (!Array.isArray(parsed)) return dialectFromMapping(choice, parsed);
+  const lines = parsed.slice(0, maxListedProblems).map((problem) => `  ${replaceControlCharacters(problem)}`);
   throw usageFailure(`${choice} is not a valid mapping:\n${lines.join("\n")}`, mappingAdvice);
 }

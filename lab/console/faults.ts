@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type ControlRequest, parseRequest } from "../../src/processes/supervisor/control/control.ts";
 import { ask, askStatus } from "../../src/processes/supervisor/control/control-client.ts";
 import type { FaultRequest } from "../../src/ui/model/faults.ts";
-import { processesNamed, quorumStatusOf } from "../../src/ui/model/majority.ts";
+import { quorumStatusOf, resolveProcessNames } from "../../src/ui/model/majority.ts";
 import { eventually } from "../harness/wait.ts";
 
 /**
@@ -21,7 +21,7 @@ const allowedRequests: ReadonlySet<ControlRequest["verb"]> = new Set([
   "heal",
 ]);
 
-async function carryOut(directory: string, request: ControlRequest): Promise<string> {
+async function sendControlRequest(directory: string, request: ControlRequest): Promise<string> {
   const reply = await ask(directory, request);
   return reply.kind === "done" ? reply.message : "";
 }
@@ -36,7 +36,7 @@ export async function loseDisk(
   meanwhile: () => Promise<unknown> = async () => undefined,
 ): Promise<string> {
   const cluster = await askStatus(directory);
-  const [name, ...others] = processesNamed(given, cluster);
+  const [name, ...others] = resolveProcessNames(given, cluster);
   const row = cluster.processes.find((each) => each.name === name);
   if (row === undefined || row.role !== "order" || others.length > 0)
     throw new Error("Choose one order replica.");
@@ -55,7 +55,7 @@ export async function loseDisk(
   return `${row.name} has lost its disk, and starts with an empty one.`;
 }
 
-async function healAll(directory: string): Promise<string> {
+async function healAllFaults(directory: string): Promise<string> {
   await ask(directory, { verb: "heal" });
   const { processes } = await askStatus(directory);
   for (const { name, life } of processes) {
@@ -69,13 +69,13 @@ async function healAll(directory: string): Promise<string> {
  * Injects the fault that the console's web page has requested; `given` is the unvalidated request body. Returns a
  * description of what was done.
  */
-export async function causeFault(directory: string, given: unknown): Promise<string> {
+export async function injectFault(directory: string, given: unknown): Promise<string> {
   const fault = given as FaultRequest | undefined;
-  if (fault?.verb === "heal-all") return await healAll(directory);
+  if (fault?.verb === "heal-all") return await healAllFaults(directory);
   if (fault?.verb === "lose-disk" && typeof fault.name === "string")
     return await loseDisk(directory, fault.name);
   const request = parseRequest(JSON.stringify(given ?? null));
   if (request === undefined || !allowedRequests.has(request.verb))
     throw new Error("The console knows no such fault.");
-  return await carryOut(directory, request);
+  return await sendControlRequest(directory, request);
 }

@@ -4,15 +4,15 @@
  */
 import type { Frame } from "../../src/ui/model/frames.ts";
 import { lessons } from "../lessons/lessons.ts";
-import { causeFault } from "./faults.ts";
-import { attack } from "./lesson-attacks.ts";
+import { injectFault } from "./faults.ts";
+import { runLessonScript } from "./lesson-attacks.ts";
 import { lessonProgress } from "./lesson-progress.ts";
 import { type ShopperOptions, Shoppers } from "./shoppers.ts";
 
 /** The most shopping iterations per second that the console lets a user request. It is not meant for benchmarks. */
-const rateMax = 200;
+const maxShopperRate = 200;
 
-export interface Lab {
+export interface ConsoleLab {
   /** Handles a request from the console's web page: inject a fault, set the shoppers' rate, or list or run lessons. */
   request(path: string, body: unknown): Promise<unknown>;
   /** The console calls this with every status update of the market. */
@@ -20,7 +20,7 @@ export interface Lab {
 }
 
 /** Creates the console's lab features for the running market whose data directory is `directory`. */
-export function openLab(directory: string, options: ShopperOptions): Lab {
+export function openLab(directory: string, options: ShopperOptions): ConsoleLab {
   const shoppers = new Shoppers(options);
   let isAttacking = false;
   const runLesson = async (number: unknown): Promise<unknown> => {
@@ -29,7 +29,7 @@ export function openLab(directory: string, options: ShopperOptions): Lab {
     if (isAttacking) throw new Error("Another lesson is under way.");
     isAttacking = true;
     try {
-      await attack({ directory, ...options }, number);
+      await runLessonScript({ directory, ...options }, number);
     } finally {
       isAttacking = false;
     }
@@ -38,11 +38,11 @@ export function openLab(directory: string, options: ShopperOptions): Lab {
   return {
     observe: (frame) => shoppers.observe(frame),
     request: async (path, body) => {
-      if (path === "fault") return { message: await causeFault(directory, body) };
+      if (path === "fault") return { message: await injectFault(directory, body) };
       if (path === "shoppers") {
         const { rate } = (body ?? {}) as { readonly rate?: unknown };
-        if (typeof rate !== "number" || !(rate >= 0 && rate <= rateMax))
-          throw new Error(`The rate must be a number from 0 to ${rateMax}.`);
+        if (typeof rate !== "number" || !(rate >= 0 && rate <= maxShopperRate))
+          throw new Error(`The rate must be a number from 0 to ${maxShopperRate}.`);
         shoppers.rate = rate;
         return {};
       }

@@ -4,10 +4,10 @@ import { askStatus } from "../../src/processes/supervisor/control/control-client
 import type { FaultRequest } from "../../src/ui/model/faults.ts";
 import { type Answer, call, dataOf } from "../harness/http.ts";
 import { eventually } from "../harness/wait.ts";
-import { causeFault, loseDisk } from "./faults.ts";
-import { spareItems } from "./spare-items.ts";
+import { injectFault, loseDisk } from "./faults.ts";
+import { findItemsSafeToOrder } from "./items-safe-to-order.ts";
 
-export interface AttackedMarket {
+export interface LessonMarket {
   readonly directory: string;
   readonly url: string;
   readonly token: string | undefined;
@@ -16,14 +16,14 @@ export interface AttackedMarket {
 }
 
 /** Performs the individual steps of a lesson on a running market: orders, look-ups and injected faults. */
-class Attacker {
-  readonly #market: AttackedMarket;
-  readonly #reference: string;
+class LessonDriver {
+  readonly #market: LessonMarket;
+  readonly #orderReference: string;
   #item = "";
 
-  constructor(market: AttackedMarket, lesson: number) {
+  constructor(market: LessonMarket, lesson: number) {
     this.#market = market;
-    this.#reference = `lesson-${lesson}`;
+    this.#orderReference = `lesson-${lesson}`;
   }
 
   async #send(path: string, body?: unknown, key?: string): Promise<Answer> {
@@ -34,13 +34,13 @@ class Attacker {
 
   /** Orders one unit. The order's `reference` names the lesson, so that the lesson's check can find it. */
   async order(key: string = randomUUID(), name?: string): Promise<Answer> {
-    const body = { name: name ?? this.#item, quantity: 1, reference: this.#reference };
+    const body = { name: name ?? this.#item, quantity: 1, reference: this.#orderReference };
     return await this.#send("orders", body, key);
   }
 
   /** Chooses the item that the lesson will order. Call it before injecting faults, while the market still answers. */
-  async prepare(): Promise<void> {
-    const { items } = await spareItems(this.#market);
+  async chooseItem(): Promise<void> {
+    const { items } = await findItemsSafeToOrder(this.#market);
     const found = items.find(({ quantity, maxPerCustomer }) => quantity > 10 && maxPerCustomer === undefined);
     if (found === undefined)
       throw new Error(
@@ -50,20 +50,20 @@ class Attacker {
   }
 
   /** Creates a new "Lifeboat" item with ten units for the lesson to sell out, and returns its name. */
-  async addBoat(): Promise<string> {
+  async addScarceItem(): Promise<string> {
     const name = `Lifeboat ${randomUUID().slice(0, 4)}`;
     dataOf(await this.#send(this.#market.resource, { name, priceMinor: 500, quantity: 10 }));
     return name;
   }
 
   /** Look the item up, so that the front-ends have it in their caches. */
-  async look(): Promise<void> {
+  async warmCaches(): Promise<void> {
     for (let i = 0; i < 6; i++)
       await this.#send(`${this.#market.resource}/${encodeURIComponent(this.#item)}`);
   }
 
-  async fault(request: FaultRequest): Promise<void> {
-    await causeFault(this.#market.directory, request);
+  async injectFault(request: FaultRequest): Promise<void> {
+    await injectFault(this.#market.directory, request);
   }
 
   async loseDisk(): Promise<void> {
@@ -77,80 +77,80 @@ class Attacker {
     });
   }
 
-  async frontends(): Promise<readonly string[]> {
+  async frontendNames(): Promise<readonly string[]> {
     const { processes } = await askStatus(this.#market.directory);
     return processes.filter(({ role }) => role === "frontend").map(({ name }) => name);
   }
 
-  async leaderKnown(): Promise<void> {
+  async waitForLeader(): Promise<void> {
     await eventually("a leader", async () => (await askStatus(this.#market.directory)).leader !== null);
   }
 }
 
-const kill = (name: string, stayDown = false) => ({ verb: "kill", name, stayDown }) as const;
+const killRequest = (name: string, stayDown = false) => ({ verb: "kill", name, stayDown }) as const;
 
 /** The script of orders and faults for each lesson, starting with lesson 1. */
-const attacks: readonly ((attacker: Attacker) => Promise<unknown>)[] = [
+const lessonScripts: readonly ((attacker: LessonDriver) => Promise<unknown>)[] = [
   async (attacker) => {
     await attacker.order();
-    await attacker.fault(kill("all"));
+    await attacker.injectFault(killRequest("all"));
   },
   async (attacker) => {
     const key = randomUUID();
     await attacker.order(key);
-    await attacker.fault(kill("leader"));
+    await attacker.injectFault(killRequest("leader"));
     for (let i = 0; i < 20; i++) await attacker.order(key);
   },
   async (attacker) => {
-    const boat = await attacker.addBoat();
+    const boat = await attacker.addScarceItem();
     await attacker.order(randomUUID(), boat);
-    await attacker.fault(kill("leader"));
+    await attacker.injectFault(killRequest("leader"));
     await Promise.all(Array.from({ length: 30 }, () => attacker.order(randomUUID(), boat)));
   },
   async (attacker) => {
-    const [first, second] = await attacker.frontends();
+    const [first, second] = await attacker.frontendNames();
     if (first === undefined || second === undefined)
       throw new Error("This lesson needs two front-ends: start the market with --frontends 2.");
     await attacker.order();
-    await attacker.look();
-    await attacker.fault({ verb: "pause", name: first });
+    await attacker.warmCaches();
+    await attacker.injectFault({ verb: "pause", name: first });
     await attacker.order();
-    await attacker.fault({ verb: "resume", name: first });
-    await attacker.look();
+    await attacker.injectFault({ verb: "resume", name: first });
+    await attacker.warmCaches();
   },
   async (attacker) => {
     await attacker.order();
-    await attacker.fault(kill("leader"));
+    await attacker.injectFault(killRequest("leader"));
     await attacker.order();
   },
   async (attacker) => {
-    await attacker.fault({ verb: "cut", a: "leader", b: "followers", oneWay: false });
+    await attacker.injectFault({ verb: "cut", a: "leader", b: "followers", oneWay: false });
     await attacker.order();
-    await attacker.fault({ verb: "heal" });
+    await attacker.injectFault({ verb: "heal" });
   },
   async (attacker) => {
     const key = randomUUID();
-    await attacker.fault({ verb: "cut", a: "all", b: "frontends", oneWay: true });
+    await attacker.injectFault({ verb: "cut", a: "all", b: "frontends", oneWay: true });
     await attacker.order(key);
-    await attacker.fault({ verb: "heal" });
+    await attacker.injectFault({ verb: "heal" });
     await attacker.order(key);
-    await attacker.fault(kill("followers", true));
+    await attacker.injectFault(killRequest("followers", true));
     // The first order may still find the old leader, and end in 504.
     await eventually("a 503", async () => (await attacker.order()).status === 503, 40_000);
-    await attacker.fault({ verb: "heal-all" });
+    await attacker.injectFault({ verb: "heal-all" });
   },
   (attacker) => attacker.loseDisk(),
 ];
 
 /** Performs the steps of a lesson, numbered from 1. Resolves when there is a leader again. */
-export async function attack(market: AttackedMarket, lesson: number): Promise<void> {
-  const attacker = new Attacker(market, lesson);
-  await attacker.leaderKnown();
-  await attacker.prepare();
+export async function runLessonScript(market: LessonMarket, lesson: number): Promise<void> {
+  const attacker = new LessonDriver(market, lesson);
+  await attacker.waitForLeader();
+  await attacker.chooseItem();
   try {
-    await attacks[lesson - 1]?.(attacker);
+    await lessonScripts[lesson - 1]?.(attacker);
   } finally {
-    await attacker.fault({ verb: "heal-all" });
+    await attacker.injectFault({ verb: "heal-all" });
   }
-  await attacker.leaderKnown();
+  await attacker.waitForLeader();
 }

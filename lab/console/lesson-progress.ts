@@ -6,9 +6,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { LessonProgress } from "../../src/ui/model/lesson-progress.ts";
 import { gatherEvidence } from "../lessons/evidence.ts";
 import { lessons } from "../lessons/lessons.ts";
-import { isMissing, progressOf } from "../lessons/progress.ts";
+import { evaluateLessonSteps, isStepMissing } from "../lessons/progress.ts";
 
-const settledWithinMs = 20_000;
+const marketStepsTimeoutMs = 20_000;
 const pollMs = 500;
 
 /**
@@ -17,14 +17,14 @@ const pollMs = 500;
  */
 export async function lessonProgress(directory: string, waits: boolean): Promise<readonly LessonProgress[]> {
   const references = lessons.map((_, i) => `lesson-${i + 1}`);
-  const until = performance.now() + settledWithinMs;
+  const until = performance.now() + marketStepsTimeoutMs;
   for (;;) {
     const evidence = await gatherEvidence(directory, references);
-    const all = lessons.map((lesson, i) => progressOf(lesson, references[i] ?? "", evidence));
-    const underWay = all.some((steps) => steps.find(isMissing)?.by === "market");
+    const all = lessons.map((lesson, i) => evaluateLessonSteps(lesson, references[i] ?? "", evidence));
+    const underWay = all.some((steps) => steps.find(isStepMissing)?.by === "market");
     if (!waits || !underWay || performance.now() > until) {
       return all.map((steps) => {
-        return { isDone: !steps.some(isMissing), seen: steps.flatMap(({ seen }) => seen ?? []) };
+        return { isDone: !steps.some(isStepMissing), seen: steps.flatMap(({ seen }) => seen ?? []) };
       });
     }
     await sleep(pollMs);

@@ -22,8 +22,13 @@ import type { Operation } from "../check/history.ts";
 import { formatVerdict, verifyHistory } from "../check/main.ts";
 import { type RunningShop, startShop } from "../shopper/main.ts";
 import type { ShopReport } from "../shopper/report.ts";
-import { spareItems } from "./spare-items.ts";
-import { type Contradiction, type Findings, mayFail, verdictsOf } from "./verdicts.ts";
+import { findItemsSafeToOrder } from "./items-safe-to-order.ts";
+import {
+  areClientErrorsExpected,
+  type Contradiction,
+  judgePromises,
+  type ShopperFindings,
+} from "./verdicts.ts";
 
 export interface ShopperOptions {
   readonly url: string;
@@ -37,17 +42,17 @@ export interface ShopperOptions {
 
 const roundSeconds = 6;
 /** The number of recent rounds that are checked together. */
-const judgedRounds = 8;
-const clients = 6;
+const roundsCheckedTogether = 8;
+const clientCount = 6;
 /** How many orders per round are sent twice with the same idempotency key, to test that they apply only once. */
 const repeatedOrdersPerRound = 3;
-const slowestShown = 8;
+const maxSlowOrdersShown = 8;
 /** Requests need a timeout, because a paused front-end accepts them but does not answer. */
 const requestTimeoutMs = 15_000;
-const stateEveryMs = 1_000;
-const sightingsMax = 400;
+const publishIntervalMs = 1_000;
+const maxStateHashSightings = 400;
 
-const emptyFindings: Omit<Findings, "at" | "states" | "violations"> = {
+const emptyFindings: Omit<ShopperFindings, "at" | "states" | "violations"> = {
   operations: 0,
   orders: 0,
   reads: 0,
@@ -79,32 +84,32 @@ function slowestOrders(operations: readonly Operation[]): readonly TimedOrder[] 
       { number, item: item ?? "", quantity: quantity ?? 0, sentAt, tookMs, by: `shopper ${client + 1}` },
     ];
   });
-  return orders.toSorted((a, b) => b.tookMs - a.tookMs).slice(0, slowestShown);
+  return orders.toSorted((a, b) => b.tookMs - a.tookMs).slice(0, maxSlowOrdersShown);
 }
 
 export class Shoppers {
   readonly #options: ShopperOptions;
   #rate = 0;
   /** Stops the loop of shopping rounds when aborted. It is `undefined` while the shoppers are not running. */
-  #going: AbortController | undefined;
+  #runController: AbortController | undefined;
   /**
    * The shopping runs in progress: that of the current round, and earlier ones that are still verifying their orders.
    */
-  readonly #shops = new Set<RunningShop>();
-  #seen = emptyFindings;
+  readonly #runningShops = new Set<RunningShop>();
+  #findings = emptyFindings;
   /** The recorded history of each recent round, as JSON lines. */
   #histories: (readonly string[])[] = [];
-  #violations: Findings["violations"] = [];
-  #sightings: ReplicaHash[] = [];
-  #replicas: readonly string[] = [];
+  #violations: ShopperFindings["violations"] = [];
+  #stateHashSightings: ReplicaHash[] = [];
+  #replicaNames: readonly string[] = [];
   /** The last time at which a fault could have caused client errors. */
-  #mayFailAt = 0;
-  #placedBefore = 0;
+  #errorsLastExpectedAt = 0;
+  #ordersInFinishedRounds = 0;
   #seed = 1;
 
   constructor(options: ShopperOptions) {
     this.#options = options;
-    setInterval(() => this.#show(), stateEveryMs).unref();
+    setInterval(() => this.#publishShopperState(), publishIntervalMs).unref();
   }
 
   /** Sets the number of shopping iterations per second. A rate of 0 stops the shoppers. */
@@ -113,45 +118,47 @@ export class Shoppers {
     // Clear any earlier error notice.
     this.#notify("");
     if (rate === 0) {
-      this.#going?.abort();
-      this.#going = undefined;
-      for (const shop of this.#shops) shop.stop();
-    } else if (this.#going === undefined) {
-      this.#seen = emptyFindings;
+      this.#runController?.abort();
+      this.#runController = undefined;
+      for (const shop of this.#runningShops) shop.stop();
+    } else if (this.#runController === undefined) {
+      this.#findings = emptyFindings;
       this.#histories = [];
       this.#violations = [];
-      this.#placedBefore = 0;
+      this.#ordersInFinishedRounds = 0;
       this.#options.publish({ kind: "promises", at: Date.now(), promises: [] });
-      this.#going = new AbortController();
-      void this.#run(this.#going.signal);
+      this.#runController = new AbortController();
+      void this.#run(this.#runController.signal);
     }
-    this.#show();
+    this.#publishShopperState();
   }
 
   /** Updates the shoppers' view of the cluster from a status frame that the console has received. */
   observe(frame: Frame): void {
     if (frame.kind === "ended") {
-      this.#mayFailAt = frame.at;
+      this.#errorsLastExpectedAt = frame.at;
       if (this.#rate > 0) this.rate = 0;
     }
     if (frame.kind !== "status") return;
     const { cluster } = frame;
-    if (mayFail(cluster)) this.#mayFailAt = frame.at;
+    if (areClientErrorsExpected(cluster)) this.#errorsLastExpectedAt = frame.at;
     const replicas = cluster.processes.filter(
       ({ role, membership }) => role === "order" && membership !== "none",
     );
-    this.#replicas = replicas.map(({ name }) => name);
-    this.#sightings = [...this.#sightings, ...replicas.flatMap(replicaHashesOf)].slice(-sightingsMax);
+    this.#replicaNames = replicas.map(({ name }) => name);
+    this.#stateHashSightings = [...this.#stateHashSightings, ...replicas.flatMap(replicaHashesOf)].slice(
+      -maxStateHashSightings,
+    );
   }
 
-  #show(): void {
+  #publishShopperState(): void {
     if (!this.#options.isWatched()) {
       if (this.#rate > 0) this.rate = 0;
       return;
     }
-    const { orders, errors } = this.#seen;
-    const current = Array.from(this.#shops, (shop) => shop.snapshot().placed);
-    const placed = current.reduce((sum, each) => sum + each, this.#placedBefore);
+    const { orders, errors } = this.#findings;
+    const current = Array.from(this.#runningShops, (shop) => shop.snapshot().placed);
+    const placed = current.reduce((sum, each) => sum + each, this.#ordersInFinishedRounds);
     const shoppers: ShopperState = {
       running: this.#rate > 0,
       rate: this.#rate,
@@ -171,8 +178,8 @@ export class Shoppers {
     while (!stop.aborted) {
       const seed = this.#seed++;
       const begunAt = Date.now();
-      const round = this.#round(join(directory, `round-${seed}.jsonl`), seed, begunAt);
-      rounds.push(round.catch((error: unknown) => this.#failed(error, begunAt)));
+      const round = this.#runRound(join(directory, `round-${seed}.jsonl`), seed, begunAt);
+      rounds.push(round.catch((error: unknown) => this.#reportFailedRound(error, begunAt)));
       // Start the next round on time, without waiting for this one's verification: a pause in the orders would look
       // like an outage.
       await sleep(roundSeconds * 1_000, undefined, { signal: stop }).catch(() => undefined);
@@ -183,9 +190,10 @@ export class Shoppers {
   }
 
   /** Reports a shopping round that failed, for example because there was no leader. The next round is still started. */
-  #failed(error: unknown, begunAt: number): void {
+  #reportFailedRound(error: unknown, begunAt: number): void {
     if (this.#rate === 0) return;
-    if (this.#mayFailAt < begunAt) this.#seen = { ...this.#seen, errors: this.#seen.errors + 1 };
+    if (this.#errorsLastExpectedAt < begunAt)
+      this.#findings = { ...this.#findings, errors: this.#findings.errors + 1 };
     this.#notify(`The shoppers try again: ${error instanceof Error ? error.message : error}`);
   }
 
@@ -193,9 +201,9 @@ export class Shoppers {
     this.#options.publish({ kind: "notice", at: Date.now(), message });
   }
 
-  async #round(record: string, seed: number, begunAt: number): Promise<void> {
+  async #runRound(record: string, seed: number, begunAt: number): Promise<void> {
     const { url, token } = this.#options;
-    const { items, hasQueues } = await spareItems(this.#options);
+    const { items, hasQueues } = await findItemsSafeToOrder(this.#options);
     // The shoppers may have been stopped meanwhile.
     if (this.#rate === 0) return;
     // Bundles and other items that use another item's stock are left out, because the recording could not be verified.
@@ -204,17 +212,17 @@ export class Shoppers {
       throw new Error("they need an item that shares no stock with a sale or a waiting list.");
     const shop = startShop({
       ...(hasQueues && { items: names }),
-      ...{ url, token, clients, record, seconds: roundSeconds, rate: this.#rate, seed },
+      ...{ url, token, clients: clientCount, record, seconds: roundSeconds, rate: this.#rate, seed },
       ...{ quantity: { low: 1, high: 3 }, verify: "all" },
     });
-    this.#shops.add(shop);
+    this.#runningShops.add(shop);
     try {
-      const [report, repeated] = await Promise.all([shop.done, this.#repeat(items)]);
-      this.#shops.delete(shop);
-      this.#placedBefore += report.ordersPlaced;
-      await this.#judge(record, report, repeated, begunAt);
+      const [report, repeated] = await Promise.all([shop.done, this.#sendDuplicateOrders(items)]);
+      this.#runningShops.delete(shop);
+      this.#ordersInFinishedRounds += report.ordersPlaced;
+      await this.#checkRoundAndPublish(record, report, repeated, begunAt);
     } finally {
-      this.#shops.delete(shop);
+      this.#runningShops.delete(shop);
     }
     await rm(record);
   }
@@ -223,7 +231,7 @@ export class Shoppers {
    * Sends a few orders twice with the same idempotency key. Returns how many were answered both times, and a message
    * for each that got two different order numbers.
    */
-  async #repeat(
+  async #sendDuplicateOrders(
     items: readonly Item[],
   ): Promise<{ readonly sent: number; readonly wrong: readonly string[] }> {
     const wrong: string[] = [];
@@ -256,7 +264,7 @@ export class Shoppers {
     }
   }
 
-  async #judge(
+  async #checkRoundAndPublish(
     record: string,
     report: ShopReport,
     repeated: { readonly sent: number; readonly wrong: readonly string[] },
@@ -267,15 +275,15 @@ export class Shoppers {
     const at = Date.now();
     const slowest = slowestOrders(operations);
     if (slowest.length > 0) this.#options.publish({ kind: "orders", at, orders: slowest });
-    this.#histories = [...this.#histories, lines].slice(-judgedRounds);
+    this.#histories = [...this.#histories, lines].slice(-roundsCheckedTogether);
     const text = `${[header, ...this.#histories.flat()].join("\n")}\n`;
     const result = await verifyHistory(Readable.from([text]), { smallest: true });
     if (result.kind === "illegal" && this.#violations.length === 0) {
       const history = formatVerdict(result);
       this.#violations = result.violations.map(({ rule }) => ({ rule, history }));
     }
-    const seen = this.#seen;
-    const isWhole = this.#mayFailAt < begunAt;
+    const seen = this.#findings;
+    const isWhole = this.#errorsLastExpectedAt < begunAt;
     const { ordersPlaced, ordersVerified, errors, writeGapMs, mismatches } = report;
     const contradictions: readonly Contradiction[] = [
       ...repeated.wrong.map((message) => ({ promise: "exactly-once", message }) as const),
@@ -284,7 +292,7 @@ export class Shoppers {
         return { promise, message: describeMismatch(mismatch) };
       }),
     ];
-    this.#seen = {
+    this.#findings = {
       operations: seen.operations + operations.length,
       orders: seen.orders + ordersPlaced,
       reads: seen.reads + operations.filter(({ op }) => op === "read").length,
@@ -295,8 +303,8 @@ export class Shoppers {
       gapMs: Math.max(seen.gapMs, isWhole ? writeGapMs : 0),
       mismatches: [...seen.mismatches, ...contradictions].slice(0, 10),
     };
-    const states = compareStates(this.#replicas, this.#sightings);
-    const promises = verdictsOf({ ...this.#seen, at, states, violations: this.#violations });
+    const states = compareStates(this.#replicaNames, this.#stateHashSightings);
+    const promises = judgePromises({ ...this.#findings, at, states, violations: this.#violations });
     this.#options.publish({ kind: "promises", at, promises });
     this.#notify("");
   }

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterOf } from "../../src/ui/model/cluster.test-support.ts";
-import { type Findings, mayFail, verdictsOf } from "./verdicts.ts";
+import { makeClusterStatus } from "../../src/ui/model/cluster.test-support.ts";
+import { areClientErrorsExpected, judgePromises, type ShopperFindings } from "./verdicts.ts";
 
-const seen: Findings = {
+const cleanFindings: ShopperFindings = {
   at: 1,
   operations: 40,
   orders: 20,
@@ -18,33 +18,42 @@ const seen: Findings = {
   mismatches: [],
 };
 
-const broken = (changes: Partial<Findings>): readonly string[] =>
-  verdictsOf({ ...seen, ...changes }).flatMap(({ name, verdict }) => (verdict === "broken" ? [name] : []));
+const brokenGuarantees = (changes: Partial<ShopperFindings>): readonly string[] =>
+  judgePromises({ ...cleanFindings, ...changes }).flatMap(({ name, verdict }) =>
+    verdict === "broken" ? [name] : [],
+  );
 
 test("without violations no guarantee is broken, and a guarantee for which nothing was observed is marked as not judged", () => {
-  const verdicts = Object.fromEntries(verdictsOf(seen).map(({ name, verdict }) => [name, verdict]));
+  const verdicts = Object.fromEntries(
+    judgePromises(cleanFindings).map(({ name, verdict }) => [name, verdict]),
+  );
   assert.equal(verdicts.durable, "holds");
   assert.equal(verdicts.honest, "not-judged", "no request has failed");
-  assert.deepEqual(broken({}), []);
+  assert.deepEqual(brokenGuarantees({}), []);
 });
 
 test("each kind of violation marks only its own guarantee as broken, and the verdict includes the violating history", () => {
   const violations = [{ rule: "lost-order", history: "order 3 …" }] as const;
-  assert.deepEqual(broken({ violations }), ["durable"]);
-  assert.equal(verdictsOf({ ...seen, violations })[0]?.history, "order 3 …");
-  assert.deepEqual(broken({ violations: [{ rule: "backward-read", history: "" }] }), ["linearizable"]);
+  assert.deepEqual(brokenGuarantees({ violations }), ["durable"]);
+  assert.equal(judgePromises({ ...cleanFindings, violations })[0]?.history, "order 3 …");
+  assert.deepEqual(brokenGuarantees({ violations: [{ rule: "backward-read", history: "" }] }), [
+    "linearizable",
+  ]);
   const mismatches = [{ promise: "exactly-once", message: "two numbers" }] as const;
-  assert.deepEqual(broken({ mismatches }), ["exactly-once"]);
-  assert.deepEqual(broken({ errors: 2 }), ["available"]);
+  assert.deepEqual(brokenGuarantees({ mismatches }), ["exactly-once"]);
+  assert.deepEqual(brokenGuarantees({ errors: 2 }), ["available"]);
   const hashes = ["a", "b"].map((hash, i) => ({ name: `order-${i + 1}`, position: 7, hash }));
-  assert.deepEqual(broken({ states: { kind: "different", position: 7, hashes } }), ["identical"]);
+  assert.deepEqual(brokenGuarantees({ states: { kind: "different", position: 7, hashes } }), ["identical"]);
 });
 
 test("the console expects client errors only if a majority of replicas is down, or a front-end is paused or cut off", () => {
-  assert.equal(mayFail(clusterOf()), false);
-  assert.equal(mayFail(clusterOf({ "order-1": { life: "down" } })), false);
-  assert.equal(mayFail(clusterOf({ "order-1": { life: "down" }, "order-2": { life: "down" } })), true);
-  assert.equal(mayFail(clusterOf({ "frontend-1": { life: "paused" } })), true);
+  assert.equal(areClientErrorsExpected(makeClusterStatus()), false);
+  assert.equal(areClientErrorsExpected(makeClusterStatus({ "order-1": { life: "down" } })), false);
+  assert.equal(
+    areClientErrorsExpected(makeClusterStatus({ "order-1": { life: "down" }, "order-2": { life: "down" } })),
+    true,
+  );
+  assert.equal(areClientErrorsExpected(makeClusterStatus({ "frontend-1": { life: "paused" } })), true);
   const links = { cuts: [{ from: "frontend-1", to: "order-3" }], slows: [] };
-  assert.equal(mayFail(clusterOf({}, { links })), true);
+  assert.equal(areClientErrorsExpected(makeClusterStatus({}, { links })), true);
 });

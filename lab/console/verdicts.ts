@@ -4,10 +4,10 @@ import type { StateComparison } from "../../src/processes/replica/state-comparis
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import { type PromiseName, type PromiseVerdict, promiseNames } from "../../src/ui/model/frames.ts";
 import { quorumStatusOf } from "../../src/ui/model/majority.ts";
-import type { Rule } from "../check/verdict.ts";
+import type { CheckerRule } from "../check/verdict.ts";
 
 /** Maps a checker rule to the promise that it verifies. Unlisted rules belong to `linearizable`. */
-const promiseOf: Partial<Record<Rule, PromiseName>> = {
+const promiseByCheckerRule: Partial<Record<CheckerRule, PromiseName>> = {
   "lost-order": "durable",
   "hold-lost": "durable",
   "duplicate-number": "exactly-once",
@@ -35,7 +35,7 @@ export interface Contradiction {
  * Whether client errors are to be expected in this state of the cluster: if it has no majority, or if a front-end
  * hangs, is down or is cut off.
  */
-export function mayFail(cluster: ClusterStatus): boolean {
+export function areClientErrorsExpected(cluster: ClusterStatus): boolean {
   const frontends = cluster.processes.filter(({ role }) => role === "frontend");
   const isAway = ({ name, life, silent }: (typeof frontends)[number]): boolean =>
     life !== "ready" ||
@@ -45,7 +45,7 @@ export function mayFail(cluster: ClusterStatus): boolean {
 }
 
 /** Everything that the console's shoppers and checkers have observed since the shoppers were started. */
-export interface Findings {
+export interface ShopperFindings {
   readonly at: number;
   /** Operations that the checkers have examined. */
   readonly operations: number;
@@ -57,19 +57,19 @@ export interface Findings {
   readonly repeated: number;
   /** Requests that got an error, or no answer, and were repeated until their outcome was known. */
   readonly failed: number;
-  /** The number of errors that clients saw while the cluster was healthy enough to answer (see `mayFail`). */
+  /** The number of errors that clients saw while the cluster was healthy enough to answer (see `areClientErrorsExpected`). */
   readonly errors: number;
   /** The longest time between two orders. */
   readonly gapMs: number;
   readonly states: StateComparison;
-  readonly violations: readonly { readonly rule: Rule; readonly history: string }[];
+  readonly violations: readonly { readonly rule: CheckerRule; readonly history: string }[];
   /** Contradictions between answers that the shoppers noticed themselves, without the history checkers. */
   readonly mismatches: readonly Contradiction[];
 }
 
 const formatCount = (count: number, what: string): string => `${count.toLocaleString("en-US")} ${what}`;
 
-export function verdictsOf(findings: Findings): readonly PromiseVerdict[] {
+export function judgePromises(findings: ShopperFindings): readonly PromiseVerdict[] {
   const { operations, orders, reads, verified, repeated, failed, errors, gapMs, states } = findings;
   const judged = (count: number, evidence: string) => ({ isJudged: count > 0, evidence });
   const evidence = {
@@ -103,7 +103,7 @@ export function verdictsOf(findings: Findings): readonly PromiseVerdict[] {
   } as const satisfies Record<PromiseName, unknown>;
   const broken = new Map<PromiseName, string>();
   for (const { rule, history } of findings.violations) {
-    const name = promiseOf[rule] ?? "linearizable";
+    const name = promiseByCheckerRule[rule] ?? "linearizable";
     if (!broken.has(name)) broken.set(name, history);
   }
   for (const { promise, message } of findings.mismatches)

@@ -22,7 +22,7 @@ export interface ApiParts {
   cluster(): Promise<unknown>;
 }
 
-const notFound = errorAnswer(404, "not-found", "There is nothing here.");
+const notFoundAnswer = errorAnswer(404, "not-found", "There is nothing here.");
 
 export class CourseApi {
   readonly #parts: ApiParts;
@@ -30,18 +30,18 @@ export class CourseApi {
    * Maps an item's case-folded name, and its id, to its exact name. The catalog and the cache look items up only by the
    * exact name.
    */
-  readonly #names = new Map<string, string>();
+  readonly #exactItemNames = new Map<string, string>();
 
   constructor(parts: ApiParts) {
     this.#parts = parts;
     for (const [i, { name }] of parts.market.items.entries())
-      this.#names.set(foldName(name), name).set(String(i + 1), name);
+      this.#exactItemNames.set(foldName(name), name).set(String(i + 1), name);
   }
 
   readonly answer: Route<Answer> = async (method, url, body) => {
-    const path = pathOf(url);
+    const path = parsePathSegments(url);
     if (path === undefined) return badRequestAnswer("The path cannot be decoded.");
-    if (path.length > 2) return notFound;
+    if (path.length > 2) return notFoundAnswer;
     try {
       if (method !== "GET") return await this.#write(method, path, body);
       return await this.#read(path, new URLSearchParams(/\?.*/.exec(url)?.[0]));
@@ -52,19 +52,21 @@ export class CourseApi {
   };
 
   /** Drops the item with this name or id from the cache, and returns whether it was cached. */
-  forget(item: string): boolean {
-    return this.#parts.frontEnd.forget(this.#nameOf(item));
+  evictFromCache(item: string): boolean {
+    return this.#parts.frontEnd.evictFromCache(this.#resolveItemName(item));
   }
 
   async #write(method: string, [first, second]: readonly string[], body: unknown): Promise<Answer> {
     const { frontEnd, market } = this.#parts;
     if (method === "POST" && first === "orders" && second === undefined) {
       const wish = readOrderRequest(body);
-      return "status" in wish ? wish : await frontEnd.order({ ...wish, name: this.#nameOf(wish.name) });
+      return "status" in wish
+        ? wish
+        : await frontEnd.order({ ...wish, name: this.#resolveItemName(wish.name) });
     }
     if (method === "PATCH" && first === market.resource && second !== undefined) {
       const update = readItemUpdate(body);
-      return "status" in update ? update : await frontEnd.update(this.#nameOf(second), update);
+      return "status" in update ? update : await frontEnd.update(this.#resolveItemName(second), update);
     }
     return errorAnswer(405, "method-not-allowed", "Only GET, POST /orders, and PATCH of an item.");
   }
@@ -73,20 +75,20 @@ export class CourseApi {
     const { frontEnd, market, orders } = this.#parts;
     if (first === market.resource) {
       if (second === undefined) return await frontEnd.list(query.get("topic") ?? undefined);
-      return await frontEnd.item(this.#nameOf(second));
+      return await frontEnd.item(this.#resolveItemName(second));
     }
     if (first === "orders" && /^\d{1,15}$/.test(second ?? ""))
       return await frontEnd.orderByNumber(Number(second));
     if (first === "cluster") return { status: 200, body: { data: await this.#parts.cluster() } };
     if (first === "livez" || first === "readyz") return { status: 200, body: { data: { ok: true } } };
-    if (first !== "leader") return notFound;
+    if (first !== "leader") return notFoundAnswer;
     const leader = orders.find(({ id }) => id === frontEnd.leader);
     if (leader === undefined) return unknownOutcomeAnswer("there is no leader");
     return { status: 200, body: { data: { leader: leader.name, id: leader.id, port: leader.port } } };
   }
 
-  #nameOf(item: string): string {
-    return this.#names.get(foldName(item.normalize("NFC"))) ?? item;
+  #resolveItemName(item: string): string {
+    return this.#exactItemNames.get(foldName(item.normalize("NFC"))) ?? item;
   }
 }
 
@@ -94,7 +96,7 @@ export class CourseApi {
  * Splits a URL's path into decoded segments, without the query and without a leading `/api`. Returns `undefined` if the
  * path cannot be decoded.
  */
-function pathOf(url: string): readonly string[] | undefined {
+function parsePathSegments(url: string): readonly string[] | undefined {
   const [path = ""] = url.split("?", 1);
   try {
     const parts = path.split("/").slice(1).map(decodeURIComponent);

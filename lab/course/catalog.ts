@@ -5,7 +5,7 @@
 import { assert } from "../../src/lib/assert.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import { type CourseFiles, readLines } from "./files.ts";
+import { type CourseFiles, parseJsonLines } from "./files.ts";
 import {
   type CourseItem,
   type Handler,
@@ -47,7 +47,7 @@ export class Catalog {
 
   /** Load the stock from the file, or the market's initial items if the file is missing or torn by a kill. */
   async load(): Promise<void> {
-    const { lines } = readLines<readonly CourseItem[]>(await this.#files.read(stockFile));
+    const { lines } = parseJsonLines<readonly CourseItem[]>(await this.#files.read(stockFile));
     const first = this.#rules.items.map((item, i): CourseItem => ({ ...item, id: i + 1, volume: 0 }));
     for (const item of lines[0] ?? first) this.#items.set(item.name, item);
   }
@@ -76,7 +76,7 @@ export class Catalog {
     const { restock } = this.#rules;
     if (restock === undefined) return;
     for (const item of [...this.#items.values()]) {
-      if (item.quantity <= restock.when) await this.#change({ ...item, quantity: restock.to });
+      if (item.quantity <= restock.when) await this.#saveAndInvalidate({ ...item, quantity: restock.to });
     }
   }
 
@@ -93,7 +93,7 @@ export class Catalog {
     }
     const taken = side === "buy" ? quantity : -quantity;
     const changed = { ...item, quantity: item.quantity - taken, volume: item.volume + quantity };
-    await this.#change(changed);
+    await this.#saveAndInvalidate(changed);
     this.onTrade?.(wish);
     return { kind: "item", item: changed };
   }
@@ -106,7 +106,7 @@ export class Catalog {
     if (quantity < 0) return refusalReply("insufficient-stock", item.quantity);
     if (quantity > maxQuantity) return refusalReply("max-quantity-exceeded", maxQuantity - item.quantity);
     const changed = { ...item, quantity, priceMinor: priceMinor ?? item.priceMinor };
-    await this.#change(changed);
+    await this.#saveAndInvalidate(changed);
     return { kind: "item", item: changed };
   }
 
@@ -114,7 +114,7 @@ export class Catalog {
    * Saves the changed item, then sends an invalidation to each front-end and waits for the answers. A lost invalidation
    * is not sent again.
    */
-  async #change(item: CourseItem): Promise<void> {
+  async #saveAndInvalidate(item: CourseItem): Promise<void> {
     assert(item.quantity >= 0, "stock is taken only where there is enough");
     this.#items.set(item.name, item);
     await this.#files.replace(stockFile, JSON.stringify([...this.#items.values()]));

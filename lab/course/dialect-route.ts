@@ -3,7 +3,7 @@
  * as Bazaar's front-end (src/api/dialects).
  */
 import { dialects } from "../../src/api/dialects/all.ts";
-import type { Action } from "../../src/api/dialects/dialect.ts";
+import type { DialectAction } from "../../src/api/dialects/dialect.ts";
 import {
   findDialectRoute,
   indexApiCalls,
@@ -16,44 +16,45 @@ import {
   badRequestAnswer,
   errorAnswer,
   type HttpReply,
-  type Labels,
+  type ReplyLabels,
   type Route,
-  toHttp,
+  toHttpReply,
 } from "./rendering.ts";
 
 /** Requests that do not belong to the dialect, such as all under `/api`, go to the API unchanged. */
 export function dialectRoute(
   name: DialectName,
   api: CourseApi,
-  { resource, currency }: Labels,
+  { resource, currency }: ReplyLabels,
 ): Route<HttpReply> {
   const dialect = dialects[name];
   const claims = indexDialectRoutes(dialect);
   const calls = indexApiCalls(resource);
   const connection = dialect.connection === "closed" ? ["connection", "close"] : [];
 
-  const execute = async (action: Action): Promise<HttpReply> => {
+  const execute = async (action: DialectAction): Promise<HttpReply> => {
     if ("reply" in action) {
       // Lists of items are never cached here.
       return action.reply(
-        (read) => read.kind !== "page" && api.forget(read.kind === "id" ? String(read.id) : read.name),
+        (read) =>
+          read.kind !== "page" && api.evictFromCache(read.kind === "id" ? String(read.id) : read.name),
       );
     }
     const [method, url] = calls[action.call];
     const answer = await api.answer(method, url + action.at, action.body);
-    const { status, body, headers } = toHttp(answer.status === 500 ? failureOf(method) : answer);
+    const { status, body, headers } = toHttpReply(answer.status === 500 ? noAnswerError(method) : answer);
     return withHeaders(action.translate(status, body), headers);
   };
 
   return async (method, url, body) => {
     const found = findDialectRoute(claims, method, url);
-    if (found === undefined) return toHttp(await api.answer(method, url, body));
+    if (found === undefined) return toHttpReply(await api.answer(method, url, body));
     const { answer, argument, query } = found;
     const fields = method === "POST" ? body : {};
     let reply: HttpReply;
-    if (typeof argument !== "string") reply = toHttp(badRequestAnswer(argument.message));
+    if (typeof argument !== "string") reply = toHttpReply(badRequestAnswer(argument.message));
     else if (typeof fields !== "object" || fields === null || Array.isArray(fields))
-      reply = toHttp(badRequestAnswer("the body must be a JSON object"));
+      reply = toHttpReply(badRequestAnswer("the body must be a JSON object"));
     else reply = await execute(answer(argument, { body: { ...fields }, query, currency }));
     return withHeaders(reply, connection);
   };
@@ -63,7 +64,7 @@ export function dialectRoute(
  * Builds the error answer for a catalog or replica that did not answer. Each dialect uses the `reason` field to choose
  * its own error message.
  */
-function failureOf(method: string): Answer {
+function noAnswerError(method: string): Answer {
   const reason = method === "GET" ? "unavailable" : "outcome-unknown";
   return errorAnswer(500, reason, "An order replica or the catalog did not answer.");
 }

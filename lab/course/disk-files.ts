@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { CourseFiles } from "./files.ts";
 
 /** Gives access to the files in `directory`, and creates the directory if necessary. */
-export function filesIn(directory: string): CourseFiles {
+export function openDiskFiles(directory: string): CourseFiles {
   let last: Promise<unknown> = mkdir(directory, { recursive: true, mode: 0o700 });
   const next = <T>(write: () => Promise<T>): Promise<T> => {
     const written = last.then(write);

@@ -17,7 +17,7 @@ export interface CourseFiles {
  * Parses JSON Lines. Returns the parsed lines, and the number of lines that are not valid JSON, such as those that a
  * kill has torn.
  */
-export function readLines<T>(text: string): { readonly lines: readonly T[]; readonly torn: number } {
+export function parseJsonLines<T>(text: string): { readonly lines: readonly T[]; readonly torn: number } {
   const lines: T[] = [];
   let torn = 0;
   for (const line of text.split("\n")) {

@@ -13,14 +13,21 @@ import {
   type Request,
   tryToAsk,
 } from "./messages.ts";
-import { type Answer, errorAnswer, type Labels, refusal, renderItem, renderOrder } from "./rendering.ts";
+import {
+  type Answer,
+  errorAnswer,
+  type ReplyLabels,
+  refusalAnswer,
+  renderItem,
+  renderOrder,
+} from "./rendering.ts";
 
 /** Maximum attempts for one order or one query. */
 const attemptsMax = 3;
-const pingWithinMs = 500;
+const pingTimeoutMs = 500;
 
 export interface FrontEndParts {
-  readonly labels: Labels;
+  readonly labels: ReplyLabels;
   /** The links to the order replicas, keyed by id. */
   readonly orders: ReadonlyMap<number, Link>;
   readonly catalog: Link;
@@ -35,7 +42,7 @@ export class FrontEnd {
   readonly counts = { entries: 0, hits: 0, misses: 0, evictions: 0, bypasses: 0, lapses: 0 };
   leader: number | undefined;
   /** Set while this front-end is choosing a leader, so that concurrent requests wait for the same choice. */
-  #choosing: Promise<void> | undefined;
+  #pendingLeaderChoice: Promise<void> | undefined;
 
   constructor(parts: FrontEndParts) {
     this.#parts = parts;
@@ -48,7 +55,7 @@ export class FrontEnd {
   readonly handle: Handler = async (request: Request): Promise<Reply> => {
     if (request.kind !== "invalidate")
       throw new NoAnswer(`a front-end does not handle ${request.kind} requests`);
-    this.forget(request.name);
+    this.evictFromCache(request.name);
     return { kind: "done" };
   };
 
@@ -58,7 +65,7 @@ export class FrontEnd {
   }
 
   /** Drops an item from the cache, and returns whether it was cached. */
-  forget(name: string): boolean {
+  evictFromCache(name: string): boolean {
     const wasCached = this.#cache.delete(name);
     this.counts.entries = this.#cache.size;
     return wasCached;
@@ -69,19 +76,19 @@ export class FrontEnd {
    * it sends the new leader a request; a paused replica gets the notice too late. Concurrent callers share one choice.
    */
   chooseLeader(): Promise<void> {
-    this.#choosing ??= this.#choose().finally(() => {
-      this.#choosing = undefined;
+    this.#pendingLeaderChoice ??= this.#pingAndAnnounceLeader().finally(() => {
+      this.#pendingLeaderChoice = undefined;
     });
-    return this.#choosing;
+    return this.#pendingLeaderChoice;
   }
 
-  async #choose(): Promise<void> {
+  async #pingAndAnnounceLeader(): Promise<void> {
     this.leader = undefined;
     const replicas = [...this.#parts.orders].sort(([a], [b]) => b - a);
     for (const [id, link] of replicas) {
-      if ((await tryToAsk(link, { kind: "ping" }, pingWithinMs)) === undefined) continue;
+      if ((await tryToAsk(link, { kind: "ping" }, pingTimeoutMs)) === undefined) continue;
       await Promise.all(
-        replicas.map(([, replica]) => tryToAsk(replica, { kind: "leader-is", id }, pingWithinMs)),
+        replicas.map(([, replica]) => tryToAsk(replica, { kind: "leader-is", id }, pingTimeoutMs)),
       );
       this.leader = id;
       return;
@@ -105,7 +112,7 @@ export class FrontEnd {
       return { ...answer, cache: "bypass" };
     }
     this.counts.misses++;
-    this.#keep(name, answer);
+    this.#addToCache(name, answer);
     return { ...answer, cache: "miss" };
   }
 
@@ -119,14 +126,17 @@ export class FrontEnd {
   async update(name: string, update: ItemUpdate): Promise<Answer> {
     const reply = await this.#parts.catalog.ask({ kind: "update", name, update });
     if (reply.kind === "refused")
-      return refusal(reply, update.delta < 0 ? "remove" : "add", { name, quantity: Math.abs(update.delta) });
+      return refusalAnswer(reply, update.delta < 0 ? "remove" : "add", {
+        name,
+        quantity: Math.abs(update.delta),
+      });
     if (reply.kind !== "item") throw new NoAnswer("the catalog returned no item");
     return { status: 200, body: { data: renderItem(reply.item, this.#parts.labels) } };
   }
 
   async order(wish: OrderRequest): Promise<Answer> {
     const reply = await this.#askLeader({ kind: "trade", wish });
-    if (reply.kind === "refused") return refusal(reply, wish.side, wish);
+    if (reply.kind === "refused") return refusalAnswer(reply, wish.side, wish);
     if (reply.kind !== "order") throw new NoAnswer("the leader got no answer from the catalog");
     const { number } = reply.order;
     const order = renderOrder(reply.order, this.#parts.labels);
@@ -141,7 +151,7 @@ export class FrontEnd {
 
   async #askLeader(request: Request): Promise<Reply> {
     for (let attempt = 1; ; attempt++) {
-      await this.#choosing;
+      await this.#pendingLeaderChoice;
       const { leader } = this;
       const link = leader === undefined ? undefined : this.#parts.orders.get(leader);
       try {
@@ -156,7 +166,7 @@ export class FrontEnd {
     }
   }
 
-  #keep(name: string, answer: Answer): void {
+  #addToCache(name: string, answer: Answer): void {
     this.#cache.set(name, answer);
     const [oldest] = this.#cache.keys();
     if (this.#cache.size > this.#parts.cache && oldest !== undefined) {

@@ -5,11 +5,11 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Address } from "../../src/lib/net/address.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import { errorAnswer, type HttpReply, type Route, toHttp } from "./rendering.ts";
+import { errorAnswer, type HttpReply, type Route, toHttpReply } from "./rendering.ts";
 
 /** Starts the HTTP server. Rejects with the operating system's error if it cannot listen. */
 export async function openHttp(address: Address, route: Route<HttpReply>): Promise<Server> {
-  const server = createServer({}, (request, response) => receive(request, response, route));
+  const server = createServer({}, (request, response) => handleRequest(request, response, route));
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   server.on("error", reject);
   server.listen({ host: address.host, port: address.port, exclusive: true }, resolve);
@@ -22,7 +22,7 @@ export function closeHttp(server: Server): void {
   server.closeAllConnections();
 }
 
-function receive(request: IncomingMessage, response: ServerResponse, route: Route<HttpReply>): void {
+function handleRequest(request: IncomingMessage, response: ServerResponse, route: Route<HttpReply>): void {
   const chunks: Buffer[] = [];
   let bytes = 0;
   request.on("data", (chunk: Buffer) => {
@@ -33,15 +33,15 @@ function receive(request: IncomingMessage, response: ServerResponse, route: Rout
     const tooLarge = bytes > requestLimits.bodyBytes;
     const text = Buffer.concat(chunks).toString();
     const answered = tooLarge
-      ? Promise.resolve(toHttp(errorAnswer(413, "too-large", "The body is too large.")))
-      : route(request.method ?? "", request.url ?? "", parse(text));
-    void answered.then((answer) => respond(response, answer));
+      ? Promise.resolve(toHttpReply(errorAnswer(413, "too-large", "The body is too large.")))
+      : route(request.method ?? "", request.url ?? "", tryParseJson(text));
+    void answered.then((answer) => sendReply(response, answer));
   });
   // The client has gone away.
   request.on("error", () => undefined);
 }
 
-function parse(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -49,7 +49,7 @@ function parse(text: string): unknown {
   }
 }
 
-function respond(response: ServerResponse, { status, body, type, headers = [] }: HttpReply): void {
+function sendReply(response: ServerResponse, { status, body, type, headers = [] }: HttpReply): void {
   response.writeHead(status, [
     "content-type",
     type,

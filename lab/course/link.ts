@@ -5,20 +5,20 @@
 import { type ByteReader, type ByteWriter, DecodeError } from "../../src/lib/bytes.ts";
 import type { Address } from "../../src/lib/net/address.ts";
 import { type DialedAddress, Dialer } from "../../src/lib/net/dialer.ts";
-import type { Outgoing } from "../../src/lib/net/frame.ts";
+import type { OutgoingFrame } from "../../src/lib/net/frame.ts";
 import { Listener } from "../../src/lib/net/listener.ts";
 import { type Hello, helloFrame, readHello } from "../../src/protocol/hello.ts";
 import { type Handler, type Link, NoAnswer, type Reply, type Request, tryToAsk } from "./messages.ts";
 
-export const frames = { request: 64, reply: 65, failed: 66 } as const;
+export const frameKinds = { request: 64, reply: 65, failed: 66 } as const;
 
 /**
  * A process that does not answer within this time is considered dead. The time is longer than any healthy process
  * needs, and shorter than a typical pause of a process.
  */
-const answerWithinMs = 2_000;
+const answerTimeoutMs = 2_000;
 /** Time limit for establishing a connection. */
-const connectWithinMs = 250;
+const connectTimeoutMs = 250;
 /** Maximum number of pending requests on one link; further ones fail immediately. */
 const pendingRequestsMax = 10_000;
 
@@ -30,67 +30,70 @@ interface PendingRequest {
 
 /** One end of a link between two processes. It matches replies to requests, and outlives individual connections. */
 class LinkEnd implements Link {
-  readonly #send: (frame: Outgoing<Message>, message: Message) => boolean;
+  readonly #send: (frame: OutgoingFrame<Message>, message: Message) => boolean;
   readonly #handle: Handler;
-  readonly #asked = new Map<number, PendingRequest>();
+  readonly #pendingRequests = new Map<number, PendingRequest>();
   #nextCorrelationId = 1;
 
-  constructor(send: (frame: Outgoing<Message>, message: Message) => boolean, handle: Handler) {
+  constructor(send: (frame: OutgoingFrame<Message>, message: Message) => boolean, handle: Handler) {
     this.#send = send;
     this.#handle = handle;
   }
 
-  ask(request: Request, withinMs = answerWithinMs): Promise<Reply> {
+  ask(request: Request, withinMs = answerTimeoutMs): Promise<Reply> {
     const correlationId = this.#nextCorrelationId++;
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
-    if (this.#asked.size >= pendingRequestsMax || !this.#post(frames.request, correlationId, request)) {
+    if (
+      this.#pendingRequests.size >= pendingRequestsMax ||
+      !this.#sendFrame(frameKinds.request, correlationId, request)
+    ) {
       reject(new NoAnswer(`${request.kind}: not connected`));
       return promise;
     }
     const timer = setTimeout(() => {
-      this.#asked.delete(correlationId);
+      this.#pendingRequests.delete(correlationId);
       reject(new NoAnswer(`${request.kind}: no answer within ${withinMs} ms`));
     }, withinMs);
-    this.#asked.set(correlationId, { resolve, reject, timer });
+    this.#pendingRequests.set(correlationId, { resolve, reject, timer });
     return promise;
   }
 
-  frame(kind: number, body: ByteReader): void {
+  receiveFrame(kind: number, body: ByteReader): void {
     const correlationId = body.varint();
-    const content = parse(body.string());
+    const content = parseFrameJson(body.string());
     body.end();
-    if (kind === frames.request) {
+    if (kind === frameKinds.request) {
       void this.#answer(correlationId, content as Request);
       return;
     }
-    const asked = this.#asked.get(correlationId);
+    const asked = this.#pendingRequests.get(correlationId);
     // The reply came after its request had timed out.
     if (asked === undefined) return;
-    this.#asked.delete(correlationId);
+    this.#pendingRequests.delete(correlationId);
     clearTimeout(asked.timer);
-    if (kind === frames.reply) asked.resolve(content as Reply);
-    else if (kind === frames.failed) asked.reject(new NoAnswer(String(content)));
+    if (kind === frameKinds.reply) asked.resolve(content as Reply);
+    else if (kind === frameKinds.failed) asked.reject(new NoAnswer(String(content)));
     else throw new DecodeError(`a frame of kind ${kind}`);
   }
 
-  lost(): void {
-    for (const { reject, timer } of this.#asked.values()) {
+  rejectPendingRequests(): void {
+    for (const { reject, timer } of this.#pendingRequests.values()) {
       clearTimeout(timer);
       reject(new NoAnswer("the connection was lost"));
     }
-    this.#asked.clear();
+    this.#pendingRequests.clear();
   }
 
   async #answer(correlationId: number, request: Request): Promise<void> {
     try {
-      this.#post(frames.reply, correlationId, await this.#handle(request));
+      this.#sendFrame(frameKinds.reply, correlationId, await this.#handle(request));
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
-      this.#post(frames.failed, correlationId, error.message);
+      this.#sendFrame(frameKinds.failed, correlationId, error.message);
     }
   }
 
-  #post(kind: number, correlationId: number, content: unknown): boolean {
+  #sendFrame(kind: number, correlationId: number, content: unknown): boolean {
     return this.#send({ kind, write: writeMessage }, { correlationId, content });
   }
 }
@@ -109,7 +112,7 @@ function writeMessage(body: ByteWriter, { correlationId, content }: Message): vo
  * Parses a frame's JSON. Its shape is not validated, because the handshake has verified the sender's cluster and
  * version.
  */
-function parse(text: string): unknown {
+function parseFrameJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -124,60 +127,60 @@ function parse(text: string): unknown {
 export class DialledLink implements Link {
   readonly #address: DialedAddress;
   readonly #hello: Hello;
-  readonly #line: LinkEnd;
+  readonly #linkEnd: LinkEnd;
   #dialer: Dialer;
   /** The connection attempt in progress, which waiting requests share. */
-  #attempt: PromiseWithResolvers<void> | undefined;
+  #connectAttempt: PromiseWithResolvers<void> | undefined;
 
   /** `handle` answers requests from the other side. */
-  constructor(address: DialedAddress, hello: Omit<Hello, "incarnation">, handle: Handler = refuseAll) {
+  constructor(address: DialedAddress, hello: Omit<Hello, "incarnation">, handle: Handler = rejectRequest) {
     this.#address = address;
     this.#hello = { ...hello, incarnation: 0 };
-    this.#line = new LinkEnd((frame, message) => this.#dialer.send(frame, message), handle);
+    this.#linkEnd = new LinkEnd((frame, message) => this.#dialer.send(frame, message), handle);
     this.#dialer = this.#dial();
   }
 
   async ask(request: Request, withinMs?: number): Promise<Reply> {
     if (!this.#dialer.connected) await this.#connect();
-    return await this.#line.ask(request, withinMs);
+    return await this.#linkEnd.ask(request, withinMs);
   }
 
   close(): void {
     this.#dialer.close();
-    this.#line.lost();
+    this.#linkEnd.rejectPendingRequests();
   }
 
   #dial(): Dialer {
     return new Dialer(this.#address, {
       connected: (connection) => {
         connection.send(helloFrame, this.#hello);
-        this.#settle();
+        this.#endConnectAttempt();
       },
-      frame: (kind, body) => this.#line.frame(kind, body),
-      lost: () => this.#line.lost(),
-      refused: () => this.#settle(),
+      frame: (kind, body) => this.#linkEnd.receiveFrame(kind, body),
+      lost: () => this.#linkEnd.rejectPendingRequests(),
+      refused: () => this.#endConnectAttempt(),
     });
   }
 
   /** Resolves when the link is connected or refused, or after the time limit. */
   async #connect(): Promise<void> {
-    if (this.#attempt === undefined) {
-      this.#attempt = Promise.withResolvers<void>();
+    if (this.#connectAttempt === undefined) {
+      this.#connectAttempt = Promise.withResolvers<void>();
       this.#dialer.close();
       this.#dialer = this.#dial();
-      const timer = setTimeout(() => this.#settle(), connectWithinMs);
-      void this.#attempt.promise.then(() => clearTimeout(timer));
+      const timer = setTimeout(() => this.#endConnectAttempt(), connectTimeoutMs);
+      void this.#connectAttempt.promise.then(() => clearTimeout(timer));
     }
-    await this.#attempt.promise;
+    await this.#connectAttempt.promise;
   }
 
-  #settle(): void {
-    this.#attempt?.resolve();
-    this.#attempt = undefined;
+  #endConnectAttempt(): void {
+    this.#connectAttempt?.resolve();
+    this.#connectAttempt = undefined;
   }
 }
 
-function refuseAll(request: Request): Promise<Reply> {
+function rejectRequest(request: Request): Promise<Reply> {
   return Promise.reject(new NoAnswer(`nobody asks ${request.kind} here`));
 }
 
@@ -211,21 +214,21 @@ export function listen(
     let visitor: ConnectedPeer | undefined;
     const line = new LinkEnd(
       (frame, message) => connection.send(frame, message),
-      (request) => visitor?.handle(request) ?? refuseAll(request),
+      (request) => visitor?.handle(request) ?? rejectRequest(request),
     );
     return {
       frame: (kind, body) => {
         if (visitor !== undefined) {
-          line.frame(kind, body);
+          line.receiveFrame(kind, body);
           return;
         }
         if (kind !== helloFrame.kind) throw new DecodeError(`a frame of kind ${kind} before the hello`);
         const hello = readHello(body, cluster);
-        connection.identify(hello.name);
+        connection.setPeerName(hello.name);
         visitor = greet(hello, line);
       },
       closed: () => {
-        line.lost();
+        line.rejectPendingRequests();
         visitor?.left();
       },
     };

@@ -8,7 +8,7 @@
  */
 import { formatHash, HashSum, hash128 } from "../../src/lib/hash128.ts";
 import type { ProcessEvent } from "../../src/protocol/process.ts";
-import { type CourseFiles, readLines } from "./files.ts";
+import { type CourseFiles, parseJsonLines } from "./files.ts";
 import {
   type CourseOrder,
   type Handler,
@@ -24,12 +24,12 @@ const orderFile = "orders.log";
 /** The maximum number of orders in one catch-up reply. The replica then asks for more. */
 const catchUpOrdersMax = 10_000;
 /** The timeout for the catalog's answer. It is shorter than the front-end's timeout for the whole order. */
-const tradeWithinMs = 1_500;
+const tradeTimeoutMs = 1_500;
 /**
  * Total time for sending an order to all followers, divided equally among them. So unresponsive followers cannot delay
  * a healthy leader until the front-end gives up on it.
  */
-const replicateWithinMs = 1_000;
+const replicationTimeoutMs = 1_000;
 
 export interface ReplicaParts {
   readonly id: number;
@@ -47,7 +47,7 @@ export class OrderReplica {
   readonly #hash = new HashSum();
   readonly #encoder = new TextEncoder();
   /** The highest order number in this replica's log, whichever leader assigned it. */
-  #lastNumber = -1;
+  #lastOrderNumber = -1;
   #leader: number | undefined;
   readonly #caughtUp = Promise.withResolvers<void>();
   /**
@@ -65,8 +65,8 @@ export class OrderReplica {
    * that this replica misses no order meanwhile. (Asterix achieves that by locking the leader's file.)
    */
   async load(): Promise<void> {
-    const { lines, torn } = readLines<CourseOrder>(await this.#parts.files.read(orderFile));
-    for (const order of lines) this.#keep(order);
+    const { lines, torn } = parseJsonLines<CourseOrder>(await this.#parts.files.read(orderFile));
+    for (const order of lines) this.#addOrderIfNew(order);
     if (torn > 0) {
       this.#parts.emit({ kind: "warning", message: `${torn} lines of ${orderFile} are torn` });
       // The next order must not continue a torn line.
@@ -84,11 +84,11 @@ export class OrderReplica {
       case "ping":
         return { kind: "done" };
       case "leader-is":
-        this.#follow(request.id);
+        this.#setLeader(request.id);
         return { kind: "done" };
       case "trade":
         // A leader that restarted before the front-end noticed is still the leader.
-        this.#follow(this.#leader ?? this.#parts.id);
+        this.#setLeader(this.#leader ?? this.#parts.id);
         return await this.#trade(request.wish).finally(() => this.executing.delete(request.wish));
       case "record":
         await this.#append(request.order);
@@ -98,13 +98,13 @@ export class OrderReplica {
         return order === undefined ? { kind: "none" } : { kind: "order", order };
       }
       case "missed":
-        return { kind: "orders", orders: this.#after(request.after) };
+        return { kind: "orders", orders: this.#ordersAfter(request.after) };
       default:
         throw new NoAnswer(`an order replica does not handle ${request.kind} requests`);
     }
   };
 
-  #after(number: number): readonly CourseOrder[] {
+  #ordersAfter(number: number): readonly CourseOrder[] {
     return [...this.#orders.values()].filter((order) => order.number > number).slice(0, catchUpOrdersMax);
   }
 
@@ -122,11 +122,11 @@ export class OrderReplica {
 
   async #trade(wish: OrderRequest): Promise<Reply> {
     this.executing.set(wish, undefined);
-    const traded = await tryToAsk(this.#parts.catalog, { kind: "trade", wish }, tradeWithinMs);
+    const traded = await tryToAsk(this.#parts.catalog, { kind: "trade", wish }, tradeTimeoutMs);
     if (traded?.kind !== "item") return traded ?? { kind: "none" };
     // Until the append completes, the stock is taken but no order exists.
     const { id, priceMinor } = traded.item;
-    const order = { number: this.#lastNumber + 1, id, ...wish, priceMinor };
+    const order = { number: this.#lastOrderNumber + 1, id, ...wish, priceMinor };
     this.executing.set(wish, order.number);
     await this.#append(order);
     if (this.#leader === this.#parts.id) await this.#replicate(order);
@@ -141,7 +141,7 @@ export class OrderReplica {
   async #replicate(order: CourseOrder): Promise<void> {
     const { peers } = this.#parts;
     for (const peer of peers.values())
-      await tryToAsk(peer, { kind: "record", order }, replicateWithinMs / peers.size);
+      await tryToAsk(peer, { kind: "record", order }, replicationTimeoutMs / peers.size);
   }
 
   /** Copies from the peers the orders after this replica's last number. It does not check whether earlier orders match. */
@@ -149,7 +149,7 @@ export class OrderReplica {
     for (const peer of this.#parts.peers.values()) {
       let orders: readonly CourseOrder[];
       do {
-        const reply = await tryToAsk(peer, { kind: "missed", after: this.#lastNumber });
+        const reply = await tryToAsk(peer, { kind: "missed", after: this.#lastOrderNumber });
         orders = reply?.kind === "orders" ? reply.orders : [];
         for (const order of orders) await this.#append(order);
       } while (orders.length === catchUpOrdersMax);
@@ -157,22 +157,22 @@ export class OrderReplica {
   }
 
   async #append(order: CourseOrder): Promise<void> {
-    if (this.#keep(order)) await this.#parts.files.append(orderFile, JSON.stringify(order));
+    if (this.#addOrderIfNew(order)) await this.#parts.files.append(orderFile, JSON.stringify(order));
   }
 
   /**
    * Adds the order to the in-memory state. Returns false if its number is already taken: as in asterix's source, the
    * order is then ignored, even if it differs from the stored one.
    */
-  #keep(order: CourseOrder): boolean {
+  #addOrderIfNew(order: CourseOrder): boolean {
     if (this.#orders.has(order.number)) return false;
     this.#orders.set(order.number, order);
-    this.#lastNumber = Math.max(this.#lastNumber, order.number);
+    this.#lastOrderNumber = Math.max(this.#lastOrderNumber, order.number);
     this.#hash.add(hash128(this.#encoder.encode(JSON.stringify(order))));
     return true;
   }
 
-  #follow(id: number): void {
+  #setLeader(id: number): void {
     if (this.#leader === id) return;
     this.#leader = id;
     const state = id === this.#parts.id ? "leader" : "follower";

@@ -12,12 +12,12 @@ import type {
 import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import { CourseApi } from "./api.ts";
 import { Catalog } from "./catalog.ts";
-import { filesIn } from "./disk-files.ts";
+import { openDiskFiles } from "./disk-files.ts";
 import { FrontEnd } from "./frontend.ts";
 import { closeHttp, openHttp } from "./http.ts";
 import { DialledLink, listen, waitUntilReachable } from "./link.ts";
 import { OrderReplica } from "./order.ts";
-import { type HttpReply, type Route, toHttp } from "./rendering.ts";
+import { type HttpReply, type Route, toHttpReply } from "./rendering.ts";
 
 /** Resolves when the catalog listens; rejects with the operating system's error if the port is taken. */
 export async function startCourseCatalog(
@@ -26,7 +26,7 @@ export async function startCourseCatalog(
 ): Promise<RunningProcess> {
   // The supervisor has validated the market.
   const rules = config.market as MarketDefinition;
-  const catalog = new Catalog(rules, filesIn(config.directory));
+  const catalog = new Catalog(rules, openDiskFiles(config.directory));
   catalog.onTrade = onTrade;
   await catalog.load();
   const listener = await listen(config.listen, config.cluster, ({ role }, back) => {
@@ -59,7 +59,7 @@ export async function startCourseOrder(
   const others = orders.filter((other) => other.id !== id).sort((a, b) => b.id - a.id);
   const peers = new Map(others.map((other) => [other.id, new DialledLink(other, hello)]));
   const links = [catalog, ...peers.values()];
-  const files = filesIn(config.directory);
+  const files = openDiskFiles(config.directory);
   const replica = new OrderReplica({ id, files, catalog, peers, emit: (event) => host.emit(event) });
   await waitUntilReachable(catalog);
   const own = present(
@@ -88,7 +88,7 @@ export async function startCourseOrder(
  * How long a starting front-end waits for the order replicas. It has to wait because our supervisor starts all
  * processes at once, whereas asterix's script starts the replicas first.
  */
-const replicasWithinMs = 5_000;
+const replicaStartupTimeoutMs = 5_000;
 
 /**
  * Starts a front-end. Resolves when it has chosen a leader and listens. It first waits for the catalog without a
@@ -108,13 +108,13 @@ export async function startCourseFrontend(
   const api = new CourseApi({ frontEnd, market, orders: config.orders, cluster: () => host.cluster() });
   const route: Route<HttpReply> =
     dialect === undefined
-      ? async (...request) => toHttp(await api.answer(...request))
+      ? async (...request) => toHttpReply(await api.answer(...request))
       : (await import("./dialect-route.ts")).dialectRoute(dialect, api, market);
   const close = (): void => {
     for (const link of [catalog, ...orders.values()]) link.close();
   };
   await waitUntilReachable(catalog);
-  await Promise.all([...orders.values()].map((link) => waitUntilReachable(link, replicasWithinMs)));
+  await Promise.all([...orders.values()].map((link) => waitUntilReachable(link, replicaStartupTimeoutMs)));
   await frontEnd.chooseLeader();
   const server = await openHttp(config.listen, route).catch((error: unknown) => {
     close();

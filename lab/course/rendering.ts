@@ -25,21 +25,21 @@ export interface HttpReply {
 /** Answers a request. `body` is parsed JSON, or `undefined` if there was none or it is not JSON. */
 export type Route<Result> = (method: string, url: string, body: unknown) => Promise<Result>;
 
-export function toHttp({ status, body, cache }: Answer): Required<HttpReply> {
+export function toHttpReply({ status, body, cache }: Answer): Required<HttpReply> {
   const headers = cache === undefined ? [] : ["x-cache", cache];
   return { status, body: `${JSON.stringify(body)}\n`, type: "application/json", headers };
 }
 
 /** The parts of a market definition that replies need. */
-export type Labels = Pick<MarketDefinition, "resource" | "currency">;
+export type ReplyLabels = Pick<MarketDefinition, "resource" | "currency">;
 
-export function renderItem(item: CourseItem, { currency }: Labels) {
+export function renderItem(item: CourseItem, { currency }: ReplyLabels) {
   return { ...item, price: fromMinor(item.priceMinor, currency), currency };
 }
 
 export function renderOrder(
   { id, name, side, quantity, priceMinor, reference }: CourseOrder,
-  { currency }: Labels,
+  { currency }: ReplyLabels,
 ) {
   const price = fromMinor(priceMinor, currency);
   const totalMinor = priceMinor * quantity;
@@ -75,7 +75,7 @@ export function unknownOutcomeAnswer(why: string): Answer {
   );
 }
 
-export function refusal(
+export function refusalAnswer(
   { reason, available }: Extract<Reply, { kind: "refused" }>,
   action: string,
   wish: Pick<OrderRequest, "name" | "quantity">,
@@ -90,7 +90,7 @@ export function refusal(
   );
 }
 
-const fieldsOf = (body: unknown) => (body ?? {}) as { readonly [field: string]: unknown };
+const asJsonObject = (body: unknown) => (body ?? {}) as { readonly [field: string]: unknown };
 
 const isIntegerIn = (value: unknown, min: number, max: number): value is number =>
   typeof value === "number" && Number.isInteger(value) && min <= value && value <= max;
@@ -100,10 +100,10 @@ const isIntegerIn = (value: unknown, min: number, max: number): value is number 
  * as its `name`. Unknown fields are ignored.
  */
 export function readOrderRequest(body: unknown): OrderRequest | Answer {
-  const { lines = [body], type = "buy", reference } = fieldsOf(body);
+  const { lines = [body], type = "buy", reference } = asJsonObject(body);
   if (!Array.isArray(lines) || lines.length !== 1)
     return badRequestAnswer("an order must have exactly one line");
-  const { id, name = typeof id === "number" ? String(id) : undefined, quantity } = fieldsOf(lines[0]);
+  const { id, name = typeof id === "number" ? String(id) : undefined, quantity } = asJsonObject(lines[0]);
   const { quantityMin, quantityMax } = requestLimits;
   if (typeof name !== "string" || name === "") return badRequestAnswer("name must be a text");
   if (!isIntegerIn(quantity, quantityMin, quantityMax)) {
@@ -116,7 +116,7 @@ export function readOrderRequest(body: unknown): OrderRequest | Answer {
 
 /** Parses the body of a `PATCH` of an item. */
 export function readItemUpdate(body: unknown): ItemUpdate | Answer {
-  const { delta = 0, priceMinor, ...others } = fieldsOf(body);
+  const { delta = 0, priceMinor, ...others } = asJsonObject(body);
   const { stockMax, priceMinorMax } = requestLimits;
   if (body === undefined || Object.keys(others).length > 0)
     return badRequestAnswer("the body must be JSON with only delta and priceMinor");

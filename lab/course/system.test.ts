@@ -23,7 +23,7 @@ const market: MarketDefinition = {
  * Polls until `holds` returns true, for up to 10 s. Tests must poll because on a busy machine a message may take effect
  * only after its sender has timed out.
  */
-async function until(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
+async function waitUntil(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
   const endMs = performance.now() + 10_000;
   while (!(await holds())) {
     assert.ok(performance.now() < endMs, `waited in vain until ${what}`);
@@ -33,80 +33,80 @@ async function until(what: string, holds: () => Promise<boolean> | boolean): Pro
 
 test("the published protocol serves a subset of the public API, and reports no log positions", async (t) => {
   const system = await CourseSystem.start(t, market);
-  const first = await system.call("/stocks/FishCo");
+  const first = await system.httpRequest("/stocks/FishCo");
   assert.equal(first.headers.get("x-cache"), "miss");
   assert.equal(first.headers.get("bazaar-position"), null);
   assert.deepEqual(
     [first.data.id, first.data.price, first.data.quantity, first.data.volume],
     [1, 17.99, 10, 0],
   );
-  assert.equal((await system.call("/stocks/FishCo")).headers.get("x-cache"), "hit");
+  assert.equal((await system.httpRequest("/stocks/FishCo")).headers.get("x-cache"), "hit");
 
-  const order = await system.call("/api/orders", { name: "FishCo", quantity: 4 });
+  const order = await system.httpRequest("/api/orders", { name: "FishCo", quantity: 4 });
   assert.deepEqual([order.status, order.data.order_number, order.data.total], [200, 0, 71.96]);
   assert.equal(order.headers.get("bazaar-position"), null);
-  const changed = await system.call("/stocks/FishCo");
+  const changed = await system.httpRequest("/stocks/FishCo");
   assert.deepEqual([changed.data.quantity, changed.headers.get("x-cache")], [6, "miss"]);
-  await system.call("/stocks/BoarCo");
+  await system.httpRequest("/stocks/BoarCo");
   assert.equal(
-    (await system.call("/stocks/FishCo")).headers.get("x-cache"),
+    (await system.httpRequest("/stocks/FishCo")).headers.get("x-cache"),
     "miss",
     "the cache holds one item",
   );
 
-  assert.equal((await system.call("/orders/0")).data.quantity, 4);
-  assert.equal((await system.call("/orders/1")).error.reason, "order-not-found");
-  const short = await system.call("/orders", { name: "FishCo", quantity: 7 });
+  assert.equal((await system.httpRequest("/orders/0")).data.quantity, 4);
+  assert.equal((await system.httpRequest("/orders/1")).error.reason, "order-not-found");
+  const short = await system.httpRequest("/orders", { name: "FishCo", quantity: 7 });
   assert.deepEqual([short.status, short.error.reason, short.error.available], [409, "insufficient-stock", 6]);
-  const tooMany = await system.call("/orders", { name: "FishCo", quantity: 15, type: "sell" });
+  const tooMany = await system.httpRequest("/orders", { name: "FishCo", quantity: 15, type: "sell" });
   assert.equal(tooMany.error.reason, "max-quantity-exceeded");
-  assert.equal((await system.call("/orders", { name: "Nope", quantity: 1 })).status, 404);
-  assert.equal((await system.call("/orders", { name: "FishCo", quantity: 0 })).status, 400);
-  assert.equal((await system.call("/stocks/Nope")).status, 404);
-  assert.equal((await system.call("/stocks")).data.length, 2);
-  assert.equal((await system.call("/leader")).data.leader, "order-3");
+  assert.equal((await system.httpRequest("/orders", { name: "Nope", quantity: 1 })).status, 404);
+  assert.equal((await system.httpRequest("/orders", { name: "FishCo", quantity: 0 })).status, 400);
+  assert.equal((await system.httpRequest("/stocks/Nope")).status, 404);
+  assert.equal((await system.httpRequest("/stocks")).data.length, 2);
+  assert.equal((await system.httpRequest("/leader")).data.leader, "order-3");
 });
 
 test("the replica with the next highest id replaces a stopped leader, and a restarted replica fetches the orders that it missed", async (t) => {
   const system = await CourseSystem.start(t, market);
   const buy = async (expected: number): Promise<void> => {
-    const { data } = await system.call("/orders", { name: "FishCo", quantity: 1 });
+    const { data } = await system.httpRequest("/orders", { name: "FishCo", quantity: 1 });
     assert.equal(data?.order_number, expected);
   };
   await buy(0);
-  await until("the followers have the order", async () => {
-    return (await system.file("order-1").catch(() => "")) === (await system.file("order-3"));
+  await waitUntil("the followers have the order", async () => {
+    return (await system.readOrderLog("order-1").catch(() => "")) === (await system.readOrderLog("order-3"));
   });
   await system.stop("order-3");
   await buy(1);
-  assert.equal((await system.call("/leader")).data.leader, "order-2");
+  assert.equal((await system.httpRequest("/leader")).data.leader, "order-2");
   await system.startOrderReplica(3);
-  assert.equal(await system.file("order-3"), await system.file("order-2"));
-  await until("the follower is told who leads", () => system.status("order-2")?.state === "leader");
+  assert.equal(await system.readOrderLog("order-3"), await system.readOrderLog("order-2"));
+  await waitUntil("the follower is told who leads", () => system.status("order-2")?.state === "leader");
   await buy(2);
-  await until("the returned replica has the new order", () => system.status("order-3")?.orders === 3);
+  await waitUntil("the returned replica has the new order", () => system.status("order-3")?.orders === 3);
   assert.equal(system.status("order-3")?.stateHash, system.status("order-2")?.stateHash);
 });
 
 test("the catalog keeps its stock across a restart, and a restarted replica skips a torn line of its order log with a warning", async (t) => {
   const system = await CourseSystem.start(t, market);
-  await system.call("/orders", { name: "BoarCo", quantity: 3 });
+  await system.httpRequest("/orders", { name: "BoarCo", quantity: 3 });
   await system.stop("catalog-1");
   await system.startCatalog();
-  await until(
+  await waitUntil(
     "the catalog is reached again",
-    async () => (await system.call("/stocks/BoarCo")).status === 200,
+    async () => (await system.httpRequest("/stocks/BoarCo")).status === 200,
   );
-  assert.equal((await system.call("/stocks/BoarCo")).data.quantity, 7);
+  assert.equal((await system.httpRequest("/stocks/BoarCo")).data.quantity, 7);
 
-  await until("the follower has it", () => system.status("order-1")?.orders === 1);
+  await waitUntil("the follower has it", () => system.status("order-1")?.orders === 1);
   await system.stop("order-1");
   await appendFile(join(system.folder, "order-1", "orders.log"), '{"number":1,"na');
   await system.startOrderReplica(1);
   assert.equal(system.status("order-1")?.orders, 1);
   assert.ok(system.events.some(({ kind }) => kind === "warning"));
-  await system.call("/orders", { name: "BoarCo", quantity: 1 });
-  await until("the next order has its own line", async () =>
-    /^\{"number":1,"id"/m.test(await system.file("order-1")),
+  await system.httpRequest("/orders", { name: "BoarCo", quantity: 1 });
+  await waitUntil("the next order has its own line", async () =>
+    /^\{"number":1,"id"/m.test(await system.readOrderLog("order-1")),
   );
 });

@@ -3,19 +3,19 @@
  * what each item's stock must be, and throws at any reply that says otherwise.
  */
 import { dialects as servers } from "../../src/api/dialects/all.ts";
-import { ofKind } from "../../src/cli/output/request-traces.ts";
+import { eventsOfKind } from "../../src/cli/output/request-traces.ts";
 import type { Side } from "../../src/client/types.ts";
 import { present } from "../../src/lib/assert.ts";
 import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
 import type { ItemDefinition } from "../../src/market/definition/definition.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import { dialects } from "../shopper/dialects/all.ts";
-import type { Call, Dialect } from "../shopper/dialects/dialect.ts";
-import type { ShownItem } from "../shopper/port/service.ts";
-import { systems } from "./systems.ts";
+import type { Dialect, DialectCall } from "../shopper/dialects/dialect.ts";
+import type { ReportedItem } from "../shopper/port/service.ts";
+import { publishedSystems } from "./systems.ts";
 import type { TracedAnswer, TracedMarket } from "./traced-market.ts";
 
-export interface OwnOrder {
+export interface DemoOrder {
   readonly number: number;
   readonly side: Side;
   readonly quantity: number;
@@ -27,24 +27,24 @@ export interface OwnOrder {
  * Extracts from a request's trace where the front-end got the items (its cache or a catalog), and which cached replies
  * it evicted.
  */
-function readSourceOf({ steps }: TracedAnswer) {
-  const evicted = ofKind(steps, "cache-evicted").flatMap(({ event }) => event.replies.first);
-  return { ...ofKind(steps, "items-read")[0]?.event, evicted };
+function readSourceFromTrace({ steps }: TracedAnswer) {
+  const evicted = eventsOfKind(steps, "cache-evicted").flatMap(({ event }) => event.replies.first);
+  return { ...eventsOfKind(steps, "items-read")[0]?.event, evicted };
 }
 
 export class DemoClient {
   readonly dialect: Dialect;
   /** The orders that were acknowledged. */
-  readonly orders: OwnOrder[] = [];
-  readonly #name: DialectName;
+  readonly orders: DemoOrder[] = [];
+  readonly #dialectName: DialectName;
   readonly #market: TracedMarket;
   readonly #items: readonly ItemDefinition[];
   /** For each item, the net change of its stock since the market started. */
-  readonly #added = new Map<string, number>();
+  readonly #stockChangeByItem = new Map<string, number>();
 
   constructor(name: DialectName, market: TracedMarket) {
     this.dialect = dialects[name];
-    this.#name = name;
+    this.#dialectName = name;
     this.#market = market;
     this.#items = present(builtinMarkets.get(servers[name].market), "the dialect's market").items;
   }
@@ -52,52 +52,52 @@ export class DemoClient {
   /**
    * Returns the item's definition in the initial market. Here and in the other methods, `item` is an item's name or id.
    */
-  definitionOf(item: string): ItemDefinition {
+  itemDefinition(item: string): ItemDefinition {
     return present(
       this.#items.find(({ name }, i) => name === item || `${i + 1}` === item),
       item,
     );
   }
 
-  stockOf(item: string): number {
-    return this.definitionOf(item).quantity + (this.#added.get(item) ?? 0);
+  expectedStock(item: string): number {
+    return this.itemDefinition(item).quantity + (this.#stockChangeByItem.get(item) ?? 0);
   }
 
   addStock(item: string, units: number): void {
-    this.#added.set(item, (this.#added.get(item) ?? 0) + units);
+    this.#stockChangeByItem.set(item, (this.#stockChangeByItem.get(item) ?? 0) + units);
   }
 
   /**
    * Sends one API call and returns the traced answer. `value` is the parsed body, or undefined unless the status is
    * 200. `reason` is set if the request was refused.
    */
-  async ask<About, Value>({ ask, read }: Call<About, Value>, about: About) {
+  async sendCall<About, Value>({ ask, read }: DialectCall<About, Value>, about: About) {
     const answer = await this.#market.send(ask(about));
-    const reason = ofKind(answer.steps, "request-answered")[0]?.event.reason;
+    const reason = eventsOfKind(answer.steps, "request-answered")[0]?.event.reason;
     return { ...answer, reason, value: answer.status === 200 ? read(answer.body) : undefined };
   }
 
   async lookUp(item: string) {
-    const answer = await this.ask(this.dialect.item, item);
+    const answer = await this.sendCall(this.dialect.item, item);
     this.#checkStock(item, answer.value);
-    return readSourceOf(answer);
+    return readSourceFromTrace(answer);
   }
 
   /** Searches for books with the same topic as `item`, and checks the stock that the result shows for `item`. */
   async search(item: string) {
-    const { name, quantity, topic } = this.definitionOf(item);
-    const answer = await this.ask(present(this.dialect.search, "a search"), { name, quantity, topic });
+    const { name, quantity, topic } = this.itemDefinition(item);
+    const answer = await this.sendCall(present(this.dialect.search, "a search"), { name, quantity, topic });
     this.#checkStock(
       item,
       answer.value?.find((book) => book.name === item),
     );
-    return readSourceOf(answer);
+    return readSourceFromTrace(answer);
   }
 
-  #checkStock(item: string, shown: Pick<ShownItem, "quantity"> | undefined): void {
-    const expected = this.stockOf(item);
+  #checkStock(item: string, shown: Pick<ReportedItem, "quantity"> | undefined): void {
+    const expected = this.expectedStock(item);
     if (shown?.quantity === expected) return;
-    const { name } = this.definitionOf(item);
+    const { name } = this.itemDefinition(item);
     throw new Error(
       `The stock of "${name}" must be ${expected}, but the reply shows ${shown?.quantity ?? "none"}.`,
     );
@@ -106,15 +106,15 @@ export class DemoClient {
   /** Orders `units` of the item, capped at the published system's maximum per order, and checks the order number. */
   async order(item: string, units: number, side: Side = "buy") {
     const quantity = Math.min(units, this.dialect.quantityMax ?? units);
-    const { value, steps } = await this.ask(this.dialect.order, { name: item, quantity, type: side });
+    const { value, steps } = await this.sendCall(this.dialect.order, { name: item, quantity, type: side });
     const number = this.orders.length;
     if (typeof value !== "object") throw new Error("The order had to succeed, but it failed.");
     if ((value.number ?? number) !== number)
       throw new Error(`The order must have the number ${number}, but has ${value.number}.`);
-    this.orders.push({ number, side, quantity, name: this.definitionOf(item).name });
+    this.orders.push({ number, side, quantity, name: this.itemDefinition(item).name });
     this.addStock(item, side === "buy" ? -quantity : quantity);
-    const applied = present(ofKind(steps, "entry-applied").at(-1), "the commit in the order's trace");
-    const stored = ofKind(steps, "entry-stored").filter(
+    const applied = present(eventsOfKind(steps, "entry-applied").at(-1), "the commit in the order's trace");
+    const stored = eventsOfKind(steps, "entry-stored").filter(
       ({ at, process, event }) =>
         at <= applied.at && process === applied.process && event.entry === applied.event.entry,
     );
@@ -126,7 +126,7 @@ export class DemoClient {
   }
 
   async invalidate(item: string): Promise<void> {
-    const { method, path } = systems[this.#name].invalidation;
+    const { method, path } = publishedSystems[this.#dialectName].invalidation;
     await this.#market.send({ method, path: path + item });
   }
 }

@@ -2,18 +2,24 @@
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import { Market } from "../harness/market.ts";
 import { DemoClient } from "./demo-client.ts";
-import { deadCatalog, deadFollower, deadLeader, equalOrderLogs, finalComparison } from "./failure-scenes.ts";
-import { cacheEntries, formatList } from "./scene.ts";
-import { systems } from "./systems.ts";
+import {
+  deadCatalogScene,
+  deadFollowerScene,
+  deadLeaderScene,
+  equalOrderLogsScene,
+  finalComparisonScene,
+} from "./failure-scenes.ts";
+import { demoCacheCapacity, formatList } from "./scene.ts";
+import { publishedSystems } from "./systems.ts";
 import { TracedMarket } from "./traced-market.ts";
 import {
-  eviction,
-  freshAfterTrade,
-  missThenHit,
-  periodicRestock,
-  refusals,
-  restockByUpdate,
-  searchByTopic,
+  evictionScene,
+  freshAfterTradeScene,
+  missThenHitScene,
+  periodicRestockScene,
+  refusalsScene,
+  restockByUpdateScene,
+  searchByTopicScene,
 } from "./trading-scenes.ts";
 import type { Transcript } from "./transcript.ts";
 
@@ -22,18 +28,18 @@ import type { Transcript } from "./transcript.ts";
  * passed.
  */
 const scenes = [
-  missThenHit,
-  freshAfterTrade,
-  eviction,
-  searchByTopic,
-  refusals,
-  restockByUpdate,
-  deadFollower,
-  deadLeader,
-  deadCatalog,
-  periodicRestock,
-  equalOrderLogs,
-  finalComparison,
+  missThenHitScene,
+  freshAfterTradeScene,
+  evictionScene,
+  searchByTopicScene,
+  refusalsScene,
+  restockByUpdateScene,
+  deadFollowerScene,
+  deadLeaderScene,
+  deadCatalogScene,
+  periodicRestockScene,
+  equalOrderLogsScene,
+  finalComparisonScene,
 ];
 
 /**
@@ -45,9 +51,9 @@ export async function playSystem(
   transcript: Transcript,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const system = systems[name];
+  const system = publishedSystems[name];
   transcript.add("", transcript.styled("bold", `══ ${name}: ${system.title} `.padEnd(100, "═")));
-  const shape = { orders: 3, catalogs: 2, frontends: 1, cache: cacheEntries };
+  const shape = { orders: 3, catalogs: 2, frontends: 1, cache: demoCacheCapacity };
   const market = await Market.start({ ...shape, words: ["--dialect", name], freshStatusWithinMs: 10_000 });
   try {
     const traced = await TracedMarket.watch(market, system, transcript, signal);

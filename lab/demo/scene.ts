@@ -27,6 +27,6 @@ export interface Scene {
 }
 
 /** The capacity of the front-end's cache in the demo: so small that looking up a third item causes an eviction. */
-export const cacheEntries = 2;
+export const demoCacheCapacity = 2;
 
 export const formatList = (names: readonly string[]): string => new Intl.ListFormat("en-GB").format(names);

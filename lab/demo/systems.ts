@@ -21,7 +21,7 @@ export interface PublishedSystem {
   readonly invalidation: { readonly method: "GET" | "DELETE"; readonly path: string };
 }
 
-export const systems: Readonly<Record<DialectName, PublishedSystem>> = {
+export const publishedSystems: Readonly<Record<DialectName, PublishedSystem>> = {
   asterix: {
     title: '"Asterix and Double Trouble", a stock bazaar',
     items: ["FishCo", "BoarCo", "MenhirCo", "GameStart"],

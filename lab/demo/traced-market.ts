@@ -21,10 +21,10 @@ export interface DemoRequest {
 
 export type TracedAnswer = Answer & Pick<RequestTrace, "steps">;
 
-const waitTimes = { withinMs: 30_000, everyMs: 5 };
-const shownBodyLength = 104;
-/** A reply longer than `shownBodyLength` is printed with only these fields and the order number. */
-const mainFields = [
+const pollOptions = { withinMs: 30_000, everyMs: 5 };
+const maxPrintedBodyLength = 104;
+/** A reply longer than `maxPrintedBodyLength` is printed with only these fields and the order number. */
+const essentialReplyFields = [
   "data",
   "books",
   "error",
@@ -39,7 +39,7 @@ const mainFields = [
 /** Blank padding for the time column of lines without a timestamp. */
 const blankTimeColumn = " ".repeat(12);
 
-const shownKinds: ReadonlySet<TimelineEvent["event"]["kind"]> = new Set([
+const printedEventKinds: ReadonlySet<TimelineEvent["event"]["kind"]> = new Set([
   "process-killed",
   "process-paused",
   "process-ready",
@@ -51,17 +51,20 @@ const shownKinds: ReadonlySet<TimelineEvent["event"]["kind"]> = new Set([
   "items-restocked",
 ] as const);
 
-const isShown = ({ event }: TimelineEvent): boolean =>
+const isPrintedEvent = ({ event }: TimelineEvent): boolean =>
   event.kind === "state-changed"
     ? event.state === "candidate" || event.leader !== null
-    : shownKinds.has(event.kind);
+    : printedEventKinds.has(event.kind);
 
 function shortenReply(body: string, numberField = "number"): string {
-  if (body.length <= shownBodyLength) return body;
+  if (body.length <= maxPrintedBodyLength) return body;
   const main = body.startsWith("{")
-    ? JSON.stringify(JSON.parse(body), [numberField, ...mainFields]).replaceAll(/(?<![}\]])}/g, ",…}")
+    ? JSON.stringify(JSON.parse(body), [numberField, ...essentialReplyFields]).replaceAll(
+        /(?<![}\]])}/g,
+        ",…}",
+      )
     : body;
-  return main.length > shownBodyLength ? `${main.slice(0, shownBodyLength)}…` : main;
+  return main.length > maxPrintedBodyLength ? `${main.slice(0, maxPrintedBodyLength)}…` : main;
 }
 
 export class TracedMarket {
@@ -72,7 +75,7 @@ export class TracedMarket {
   readonly #transcript: Transcript;
   readonly #signal: AbortSignal;
   readonly #traces = new RequestTraces();
-  #printed = 0;
+  #printedEventCount = 0;
 
   private constructor(market: Market, system: PublishedSystem, transcript: Transcript, signal: AbortSignal) {
     this.#market = market;
@@ -83,7 +86,7 @@ export class TracedMarket {
 
   /**
    * Subscribes to the market's events and request traces, for as long as the market runs. Once `signal` is aborted,
-   * `until` and `send` reject.
+   * `waitFor` and `send` reject.
    */
   static async watch(
     market: Market,
@@ -111,12 +114,12 @@ export class TracedMarket {
    * Polls `find` until it returns a value, and resolves to that value. Rejects after a timeout, with `what` in the
    * message.
    */
-  async until<T>(what: string, find: () => T | undefined): Promise<T> {
-    const found = await poll(waitTimes, async () => {
+  async waitFor<T>(what: string, find: () => T | undefined): Promise<T> {
+    const found = await poll(pollOptions, async () => {
       this.#signal.throwIfAborted();
       return find();
     });
-    if (found === undefined) throw new Error(`Expected ${what} within ${waitTimes.withinMs / 1_000} s.`);
+    if (found === undefined) throw new Error(`Expected ${what} within ${pollOptions.withinMs / 1_000} s.`);
     return found;
   }
 
@@ -124,17 +127,20 @@ export class TracedMarket {
    * Asserts an expectation of the demo: prints `statement` with a check mark if `holds` is true, and throws otherwise.
    */
   expect(holds: boolean, statement: string): void {
-    this.#print(this.#takeEvents());
+    this.#printEvents(this.#takeUnprintedEvents());
     if (!holds) throw new Error(`Expected, but not so: ${statement}`);
     this.#transcript.pass(statement);
   }
 
   async send({ method = "GET", path, body }: DemoRequest): Promise<TracedAnswer> {
     const answer = await call(this.#market.url + path, { method, body });
-    const trace = await this.until(`the trace of ${path}`, () => this.#traces.take(performance.now())[0]);
+    const trace = await this.waitFor(
+      `the trace of ${path}`,
+      () => this.#traces.takeFinished(performance.now())[0],
+    );
     const startedAt = trace.steps[0]?.at ?? 0;
-    const events = this.#takeEvents();
-    this.#print(events.filter(({ at }) => at <= startedAt));
+    const events = this.#takeUnprintedEvents();
+    this.#printEvents(events.filter(({ at }) => at <= startedAt));
     const steps = [...trace.steps, ...events.filter(({ at }) => at > startedAt)].sort((a, b) => a.at - b.at);
     const numberField = method === "POST" ? this.#system.numberField : undefined;
     const transcript = this.#transcript;
@@ -149,13 +155,13 @@ export class TracedMarket {
   }
 
   /** Returns the noteworthy cluster events that have not been printed yet, and marks them as printed. */
-  #takeEvents(): readonly TimelineEvent[] {
-    const events = this.events.slice(this.#printed).filter(isShown);
-    this.#printed = this.events.length;
+  #takeUnprintedEvents(): readonly TimelineEvent[] {
+    const events = this.events.slice(this.#printedEventCount).filter(isPrintedEvent);
+    this.#printedEventCount = this.events.length;
     return events.sort((a, b) => a.at - b.at);
   }
 
-  #print(events: readonly TimelineEvent[]): void {
+  #printEvents(events: readonly TimelineEvent[]): void {
     this.#transcript.add(
       ...events.map((event) => eventLine(event, this.#transcript.coloured, blankTimeColumn)),
     );

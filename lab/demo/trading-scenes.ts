@@ -1,22 +1,22 @@
 /** The demo's scenes without process failures: caching, orders, refusals and restocks. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { ofKind } from "../../src/cli/output/request-traces.ts";
+import { eventsOfKind } from "../../src/cli/output/request-traces.ts";
 import { present } from "../../src/lib/assert.ts";
-import { cacheEntries, formatList, type Scene, type SceneContext } from "./scene.ts";
+import { demoCacheCapacity, formatList, type Scene, type SceneContext } from "./scene.ts";
 
 /**
  * How often the "Fresh after a trade" scene may repeat its order. A book in Pygmy has only five copies, and a later
  * scene buys one.
  */
-const tradesMax = 4;
-const pauseMs = 1_000;
+const maxTradeAttempts = 4;
+const retryPauseMs = 1_000;
 
 /**
  * Runs `reads`, and repeats it if the front-end's cache was emptied or bypassed meanwhile, which happens when its lease
  * expires on a busy machine. Returns the last result. The result itself never causes a repetition, so a real failure is
  * not hidden.
  */
-async function withSteadyCache<T>(
+async function retryIfCacheDisturbed<T>(
   { traced, transcript }: SceneContext,
   reads: () => Promise<T>,
   attemptsMax = 15,
@@ -26,24 +26,24 @@ async function withSteadyCache<T>(
     const result = await reads();
     const events = traced.events.slice(start);
     const isDisturbed =
-      ofKind(events, "lease-lapsed", "cache-emptied").length > 0 ||
-      ofKind(events, "items-read").some(({ event }) => event.cache === "bypass");
+      eventsOfKind(events, "lease-lapsed", "cache-emptied").length > 0 ||
+      eventsOfKind(events, "items-read").some(({ event }) => event.cache === "bypass");
     if (!isDisturbed || attempt === attemptsMax) return result;
     transcript.add(
       "  The cache was emptied or had no lease meanwhile, so the client repeats these requests.",
       "",
     );
-    await sleep(pauseMs);
+    await sleep(retryPauseMs);
   }
 }
 
-export const missThenHit: Scene = {
+export const missThenHitScene: Scene = {
   title: "A miss, then a hit",
   introduction: "The front-end's cache starts empty. The client looks the same item up twice.",
   async play(context) {
     const { client, traced, items } = context;
     let attempts = 0;
-    const [first, second] = await withSteadyCache(context, async () => {
+    const [first, second] = await retryIfCacheDisturbed(context, async () => {
       if (attempts++ > 0) await client.invalidate(items[0]);
       return [await client.lookUp(items[0]), await client.lookUp(items[0])] as const;
     });
@@ -54,7 +54,7 @@ export const missThenHit: Scene = {
   },
 };
 
-export const freshAfterTrade: Scene = {
+export const freshAfterTradeScene: Scene = {
   title: "Fresh after a trade",
   introduction:
     "An order changes the cached item. It must be replicated, and the old stock must not be shown again.",
@@ -69,22 +69,22 @@ export const freshAfterTrade: Scene = {
       );
       await client.lookUp(items[0]);
     };
-    await withSteadyCache(context, trade, tradesMax);
-    transcript.pass(`The look-up shows the new stock of ${client.stockOf(items[0])}.`);
+    await retryIfCacheDisturbed(context, trade, maxTradeAttempts);
+    transcript.pass(`The look-up shows the new stock of ${client.expectedStock(items[0])}.`);
   },
 };
 
-export const eviction: Scene = {
+export const evictionScene: Scene = {
   title: "A full cache",
-  introduction: `This cache has room for ${cacheEntries} items. The client looks up a second item, the first again, and a third.`,
+  introduction: `This cache has room for ${demoCacheCapacity} items. The client looks up a second item, the first again, and a third.`,
   async play(context) {
     const { client, traced, items } = context;
-    const { evicted } = await withSteadyCache(context, async () => {
+    const { evicted } = await retryIfCacheDisturbed(context, async () => {
       await client.lookUp(items[1]);
       await client.lookUp(items[0]);
       return await client.lookUp(items[2]);
     });
-    const { name } = client.definitionOf(items[1]);
+    const { name } = client.itemDefinition(items[1]);
     traced.expect(
       evicted.some((found) => "name" in found && found.name === name),
       `The cache evicted "${name}", which had been unused for longest.`,
@@ -92,13 +92,13 @@ export const eviction: Scene = {
   },
 };
 
-export const searchByTopic: Scene = {
+export const searchByTopicScene: Scene = {
   title: "Search by topic",
   introduction: "Searches are cached too. Buying a book must invalidate its topic.",
   only: ["pygmy"],
   async play(context) {
     const { client, traced, items } = context;
-    const repeated = await withSteadyCache(context, async () => {
+    const repeated = await retryIfCacheDisturbed(context, async () => {
       await client.search(items[0]);
       return await client.search(items[0]);
     });
@@ -107,29 +107,29 @@ export const searchByTopic: Scene = {
     const { cache, from } = await client.search(items[0]);
     traced.expect(
       cache !== "hit",
-      `The next search went to ${from}, and shows ${client.stockOf(items[0])} copies.`,
+      `The next search went to ${from}, and shows ${client.expectedStock(items[0])} copies.`,
     );
   },
 };
 
-export const refusals: Scene = {
+export const refusalsScene: Scene = {
   title: "Refusals",
   introduction: "The client asks for what does not exist, and for more than there is.",
   async play({ client, traced, unknownItem, items: [, , , item] }) {
     const { dialect } = client;
-    const unknown = await client.ask(dialect.item, unknownItem);
+    const unknown = await client.sendCall(dialect.item, unknownItem);
     traced.expect(
       unknown.value === undefined && unknown.reason === "item-not-found",
       "An unknown item is not found.",
     );
     if (dialect.query !== undefined) {
-      const { value, reason } = await client.ask(dialect.query, 9_999_999);
+      const { value, reason } = await client.sendCall(dialect.query, 9_999_999);
       traced.expect(value === undefined && reason === "order-not-found", "An unknown order is not found.");
     }
-    while (client.stockOf(item) >= (dialect.quantityMax ?? Number.POSITIVE_INFINITY))
+    while (client.expectedStock(item) >= (dialect.quantityMax ?? Number.POSITIVE_INFINITY))
       await client.order(item, 1);
-    const stock = client.stockOf(item);
-    const { value, reason } = await client.ask(dialect.order, {
+    const stock = client.expectedStock(item);
+    const { value, reason } = await client.sendCall(dialect.order, {
       name: item,
       quantity: stock + 1,
       type: "buy",
@@ -142,15 +142,18 @@ export const refusals: Scene = {
   },
 };
 
-export const periodicRestock: Scene = {
+export const periodicRestockScene: Scene = {
   title: "Restock",
   introduction:
     "Every ten seconds, sold-out toys are restocked. The client buys all units of one, and waits.",
   only: ["toystore"],
   async play({ client, traced, items: [, , , item] }) {
     const { to } = present(client.dialect.restock, "a rule for restocks");
-    await client.order(item, client.stockOf(item));
-    const { event } = await traced.until("a restock", () => ofKind(traced.events, "items-restocked")[0]);
+    await client.order(item, client.expectedStock(item));
+    const { event } = await traced.waitFor(
+      "a restock",
+      () => eventsOfKind(traced.events, "items-restocked")[0],
+    );
     client.addStock(item, to);
     await client.lookUp(item);
     traced.expect(
@@ -160,7 +163,7 @@ export const periodicRestock: Scene = {
   },
 };
 
-export const restockByUpdate: Scene = {
+export const restockByUpdateScene: Scene = {
   title: "Restock by an update",
   introduction: "The book store's client adds two copies of the sold-out book.",
   only: ["pygmy"],
@@ -172,6 +175,6 @@ export const restockByUpdate: Scene = {
     });
     client.addStock(item, 2);
     await client.lookUp(item);
-    traced.expect(status === 200, `The look-up shows ${client.stockOf(item)} copies.`);
+    traced.expect(status === 200, `The look-up shows ${client.expectedStock(item)} copies.`);
   },
 };

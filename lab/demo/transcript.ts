@@ -9,10 +9,10 @@ export class Transcript {
   readonly #write: (line: string) => void;
   readonly #shownScenes = new Set<string>();
   /** While a condensed scene runs, its full output, which is printed only if the scene fails. */
-  #withheld: string[] | undefined;
+  #bufferedLines: string[] | undefined;
   #heading = "";
   #lastLine = "";
-  #met = 0;
+  #metExpectationCount = 0;
 
   constructor(write: (line: string) => void, coloured: boolean) {
     this.#write = write;
@@ -20,8 +20,8 @@ export class Transcript {
   }
 
   /** The number of expectations that were met. */
-  get met(): number {
-    return this.#met;
+  get metExpectationCount(): number {
+    return this.#metExpectationCount;
   }
 
   styled(style: "bold" | "green" | "red", text: string): string {
@@ -30,7 +30,7 @@ export class Transcript {
 
   /** Prints the lines, or buffers them during a condensed scene. Consecutive empty lines are collapsed into one. */
   add(...lines: readonly string[]): void {
-    if (this.#withheld !== undefined) this.#withheld.push(...lines);
+    if (this.#bufferedLines !== undefined) this.#bufferedLines.push(...lines);
     else
       for (const line of lines) {
         if (line !== "" || this.#lastLine !== "") this.#write(line);
@@ -39,26 +39,26 @@ export class Transcript {
   }
 
   beginScene(number: number, title: string, introduction: string): void {
-    this.#withheld = this.#shownScenes.has(title) ? [] : undefined;
+    this.#bufferedLines = this.#shownScenes.has(title) ? [] : undefined;
     this.#shownScenes.add(title);
     this.#heading = `${number}. ${title}`;
     this.add("", this.styled("bold", `── ${this.#heading} `.padEnd(100, "─")), introduction, "");
   }
 
   endScene(): void {
-    const wasBrief = this.#withheld !== undefined;
-    this.#withheld = undefined;
+    const wasBrief = this.#bufferedLines !== undefined;
+    this.#bufferedLines = undefined;
     this.add(wasBrief ? `  ${this.styled("green", "✓")} ${this.#heading}` : "");
   }
 
   pass(statement: string): void {
-    this.#met++;
+    this.#metExpectationCount++;
     this.add(this.styled("green", `  ✓ ${statement}`), "");
   }
 
   fail(message: string): void {
-    const withheld = this.#withheld ?? [];
-    this.#withheld = undefined;
+    const withheld = this.#bufferedLines ?? [];
+    this.#bufferedLines = undefined;
     this.add(...withheld, this.styled("red", `  ✗ ${message}`), "");
   }
 }

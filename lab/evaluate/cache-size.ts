@@ -1,16 +1,22 @@
 /** Measures the cache's hit rate for different cache sizes. */
 
-import { choicesOf } from "../shopper/choices.ts";
+import { createRandomChoices } from "../shopper/choices.ts";
 import { defaultShopOptions } from "../shopper/options.ts";
 import { formatNumber, type LineSeries } from "./charts.ts";
-import type { Section } from "./report.ts";
+import {
+  type EvaluationOptions,
+  experimentItems,
+  experimentMarketOptions,
+  itemPath,
+  withMarkets,
+} from "./experiment-market.ts";
+import type { ReportSection } from "./report.ts";
 import { TimedClient } from "./timed-client.ts";
-import { itemPath, type Trial, trialItems, trialMarket, withMarkets } from "./trial-market.ts";
 
 /** How many different items clients ask for. */
 const itemCount = 100;
 
-const scales = {
+const experimentSizes = {
   full: { sizes: [5, 10, 20, 35, 50, 75, 100], lookUps: 1_000 },
   quick: { sizes: [10, 50], lookUps: 100 },
 } as const;
@@ -18,31 +24,34 @@ const scales = {
 /** The probability that a look-up is followed by an order of the same item, in the run with orders. */
 const orderProbability = 0.2;
 
-const loads = ["popular", "uniform", "ordering"] as const;
-const loadNames = {
+const workloadKinds = ["popular", "uniform", "ordering"] as const;
+const workloadLabels = {
   popular: "some items are popular",
   uniform: "all items alike",
   ordering: "all items alike, with orders",
 } as const;
 
-type Load = (typeof loads)[number];
+type WorkloadKind = (typeof workloadKinds)[number];
 
 export interface CacheSizeResult {
   readonly lookUps: number;
   /** For each cache size and workload, the fraction of look-ups (0 to 1) that the cache answered. */
-  readonly rows: readonly { readonly size: number; readonly hitRate: Readonly<Record<Load, number>> }[];
+  readonly rows: readonly {
+    readonly size: number;
+    readonly hitRate: Readonly<Record<WorkloadKind, number>>;
+  }[];
 }
 
-async function hitRate(
-  load: Load,
+async function measureHitRate(
+  load: WorkloadKind,
   client: TimedClient,
   lookUps: number,
   signal: AbortSignal,
 ): Promise<number> {
   const items = load === "popular" ? "zipf" : "uniform";
   const limits = { oneSide: () => undefined, quantityMax: 1 };
-  const names = trialItems(itemCount).map(({ name }) => name);
-  const choices = choicesOf({ ...defaultShopOptions, items }, 0, names, limits);
+  const names = experimentItems(itemCount).map(({ name }) => name);
+  const choices = createRandomChoices({ ...defaultShopOptions, items }, 0, names, limits);
   let hits = 0;
   // Fill the cache, with the most popular items last.
   for (const name of names.toReversed()) await client.send(itemPath(name));
@@ -62,18 +71,18 @@ async function hitRate(
  * Measures the hit rates, starting a new market for each cache size. A standalone market is enough, because only the
  * front-end's cache matters.
  */
-export async function measureCacheSizes(trial: Trial): Promise<CacheSizeResult> {
+export async function measureCacheSizes(trial: EvaluationOptions): Promise<CacheSizeResult> {
   const { quick, signal } = trial;
-  const { sizes, lookUps } = quick ? scales.quick : scales.full;
+  const { sizes, lookUps } = quick ? experimentSizes.quick : experimentSizes.full;
   const rows: CacheSizeResult["rows"][number][] = [];
   for (const size of sizes) {
-    const small = trialMarket(itemCount, { cache: size, words: ["--standalone"] });
+    const small = experimentMarketOptions(itemCount, { cache: size, words: ["--standalone"] });
     const rates = await withMarkets({ small }, trial, async (markets) => {
       const client = new TimedClient(markets.small.url);
       try {
-        const popular = await hitRate("popular", client, lookUps, signal);
-        const uniform = await hitRate("uniform", client, lookUps, signal);
-        return { popular, uniform, ordering: await hitRate("ordering", client, lookUps, signal) };
+        const popular = await measureHitRate("popular", client, lookUps, signal);
+        const uniform = await measureHitRate("uniform", client, lookUps, signal);
+        return { popular, uniform, ordering: await measureHitRate("ordering", client, lookUps, signal) };
       } finally {
         client.close();
       }
@@ -83,13 +92,13 @@ export async function measureCacheSizes(trial: Trial): Promise<CacheSizeResult> 
   return { lookUps, rows };
 }
 
-const percent = (share: number): number => share * 100;
+const toPercent = (share: number): number => share * 100;
 
-export function describeCacheSizes({ lookUps, rows }: CacheSizeResult): Section {
+export function describeCacheSizes({ lookUps, rows }: CacheSizeResult): ReportSection {
   const tones = { popular: "first", uniform: "second", ordering: "third" } as const;
-  const measured = loads.map((load): LineSeries => {
-    const values = rows.map(({ hitRate }) => percent(hitRate[load]));
-    return { name: loadNames[load], tone: tones[load], values };
+  const measured = workloadKinds.map((load): LineSeries => {
+    const values = rows.map(({ hitRate }) => toPercent(hitRate[load]));
+    return { name: workloadLabels[load], tone: tones[load], values };
   });
   const expected: LineSeries = {
     name: "expected for all items alike",
@@ -104,7 +113,7 @@ export function describeCacheSizes({ lookUps, rows }: CacheSizeResult): Section 
     finding:
       half === undefined
         ? "Not measured."
-        : `A cache for ${half.size} of ${itemCount} items answers ${formatNumber(percent(half.hitRate.uniform))} % of the look-ups if clients ask for all items alike, and ${formatNumber(percent(half.hitRate.popular))} % if some items are popular.`,
+        : `A cache for ${half.size} of ${itemCount} items answers ${formatNumber(toPercent(half.hitRate.uniform))} % of the look-ups if clients ask for all items alike, and ${formatNumber(toPercent(half.hitRate.popular))} % if some items are popular.`,
     reading:
       "Further right, the cache has room for more items. Higher is better: more look-ups are answered by the front-end alone. The dashed line is what arithmetic predicts for clients that ask for all items alike: half of the items, half of the look-ups.",
     method: `One client looks up ${itemCount} items in random order, ${formatNumber(lookUps)} times for each point, after the cache has been filled. The front-end says in each reply whether it came from the cache (X-Cache). With popular items, the second is asked for half as often as the first, the third a third as often, and so on. With orders, one look-up in five is followed by an order of the same item. The cache drops the item and receives its new stock from the leader.`,

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type BarChart, drawChart, formatNumber, type LineChart } from "./charts.ts";
 
-function lines(values: readonly (number | undefined)[], more: Partial<LineChart> = {}): string {
+function lineChartSvg(values: readonly (number | undefined)[], more: Partial<LineChart> = {}): string {
   return drawChart({
     ...{ kind: "lines", title: "times", xTicks: "values", xLabel: "clients", yLabel: "ms" },
     x: values.map((_, i) => i),
@@ -12,7 +12,7 @@ function lines(values: readonly (number | undefined)[], more: Partial<LineChart>
   });
 }
 
-function bars(...values: readonly (number | undefined)[]): string {
+function barChartSvg(...values: readonly (number | undefined)[]): string {
   const groups: BarChart["groups"] = values.map((value, i) => ({
     label: `group ${i}`,
     bars: [{ name: "a", tone: "first", value }],
@@ -20,17 +20,17 @@ function bars(...values: readonly (number | undefined)[]): string {
   return drawChart({ kind: "bars", title: "times", unit: "ms", groups });
 }
 
-const count = (text: string, part: string): number => text.split(part).length - 1;
+const countOccurrences = (text: string, part: string): number => text.split(part).length - 1;
 /** Extracts the [x, y] points of each polyline in an SVG. */
-const pointsOf = (svg: string): readonly (readonly (readonly number[])[])[] =>
+const polylinePoints = (svg: string): readonly (readonly (readonly number[])[])[] =>
   Array.from(svg.matchAll(/<polyline points="([^"]+)"/g), ([, points = ""]) =>
     points.split(" ").map((point) => point.split(",").map(Number)),
   );
-const textsOf = (svg: string): readonly string[] =>
+const svgTexts = (svg: string): readonly string[] =>
   Array.from(svg.matchAll(/<text[^>]*>([^<]*)</g), ([, text = ""]) => text);
 
 test("a line chart plots its values on a y axis that starts at 0", () => {
-  const [line = []] = pointsOf(lines([0, 10, 5]));
+  const [line = []] = polylinePoints(lineChartSvg([0, 10, 5]));
   const [first = [], second = [], third = []] = line;
   assert.equal(line.length, 3);
   assert.deepEqual([first[1], second[1]], [178, 26]);
@@ -39,44 +39,51 @@ test("a line chart plots its values on a y axis that starts at 0", () => {
 });
 
 test("a line chart has a gap at a missing value, and draws an isolated value between two gaps as a marker", () => {
-  const svg = lines([1, 2, undefined, 4, undefined, 6, 7]);
+  const svg = lineChartSvg([1, 2, undefined, 4, undefined, 6, 7]);
   assert.deepEqual(
-    pointsOf(svg).map((line) => line.length),
+    polylinePoints(svg).map((line) => line.length),
     [2, 2],
   );
-  assert.equal(count(svg, "<circle"), 5);
-  const long = lines(Array.from({ length: 50 }, (_, i) => (i === 25 || i === 27 ? undefined : i)));
-  assert.equal(count(long, "<circle"), 1, "of a long line only the lonely value has a marker");
+  assert.equal(countOccurrences(svg, "<circle"), 5);
+  const long = lineChartSvg(Array.from({ length: 50 }, (_, i) => (i === 25 || i === 27 ? undefined : i)));
+  assert.equal(countOccurrences(long, "<circle"), 1, "of a long line only the lonely value has a marker");
 });
 
 test('a chart without values shows "no data", and a chart with a single value is drawn normally', () => {
   for (const svg of [
-    lines([]),
-    lines([undefined, undefined]),
+    lineChartSvg([]),
+    lineChartSvg([undefined, undefined]),
     drawChart({ kind: "bars", title: "", unit: "", groups: [] }),
   ]) {
-    assert.ok(textsOf(svg).includes("no data"), svg);
+    assert.ok(svgTexts(svg).includes("no data"), svg);
     assert.doesNotMatch(svg, /NaN|Infinity|undefined/);
   }
-  for (const svg of [lines([3]), lines([0]), lines([0, 0]), bars(0), bars(3), bars(undefined)]) {
+  for (const svg of [
+    lineChartSvg([3]),
+    lineChartSvg([0]),
+    lineChartSvg([0, 0]),
+    barChartSvg(0),
+    barChartSvg(3),
+    barChartSvg(undefined),
+  ]) {
     assert.doesNotMatch(svg, /NaN|Infinity|undefined|no data/);
   }
-  assert.equal(count(lines([3]), "<circle"), 1);
+  assert.equal(countOccurrences(lineChartSvg([3]), "<circle"), 1);
 });
 
 test("a bar chart draws bars in proportion to their values, and a dash for a missing value", () => {
-  const svg = bars(10, 5, undefined);
+  const svg = barChartSvg(10, 5, undefined);
   const [long = 0, short = 0, ...others] = Array.from(svg.matchAll(/<rect[^>]* width="([\d.]+)"/g), ([, w]) =>
     Number(w),
   );
   assert.ok(Math.abs(long - short * 2) < 0.2, `${long} and ${short}`);
   assert.deepEqual(others, []);
-  assert.deepEqual(textsOf(svg), ["ms", "group 0", "10", "group 1", "5", "group 2", "–"]);
+  assert.deepEqual(svgTexts(svg), ["ms", "group 0", "10", "group 1", "5", "group 2", "–"]);
 });
 
 test("a line chart's axes have round tick values, and its vertical marker lines are labelled", () => {
-  const svg = lines([0, 87], { x: [0.3, 9.1], xTicks: "scale", marks: [{ at: 4, label: "killed" }] });
-  assert.deepEqual(textsOf(svg), [
+  const svg = lineChartSvg([0, 87], { x: [0.3, 9.1], xTicks: "scale", marks: [{ at: 4, label: "killed" }] });
+  assert.deepEqual(svgTexts(svg), [
     "ms",
     "0",
     "25",
@@ -90,12 +97,17 @@ test("a line chart's axes have round tick values, and its vertical marker lines 
     "clients",
     "killed",
   ]);
-  assert.ok(textsOf(lines([1], { yMax: 400 })).includes("400"));
+  assert.ok(svgTexts(lineChartSvg([1], { yMax: 400 })).includes("400"));
 });
 
 test("chart titles and labels are HTML-escaped, both in text elements and in attributes", () => {
   const evil = `"><script>alert('x')</script>&`;
-  const line = lines([1], { title: evil, xLabel: evil, yLabel: evil, marks: [{ at: 0, label: evil }] });
+  const line = lineChartSvg([1], {
+    title: evil,
+    xLabel: evil,
+    yLabel: evil,
+    marks: [{ at: 0, label: evil }],
+  });
   const group = { label: evil, bars: [{ name: evil, tone: "first", value: 1 } as const] };
   for (const svg of [line, drawChart({ kind: "bars", title: evil, unit: evil, groups: [group] })]) {
     assert.doesNotMatch(svg, /<script|alert\('/);

@@ -10,13 +10,13 @@ import { escapeHtml } from "../../src/lib/escape-html.ts";
 /** The colour class of a data series. `reference` is for figures that were published or predicted, not measured. */
 export type Tone = "first" | "second" | "third" | "reference";
 
-type Value = number | undefined;
+type ChartValue = number | undefined;
 
 export interface LineSeries {
   readonly name: string;
   readonly tone: Tone;
   /** One y value for each value of `x`. */
-  readonly values: readonly Value[];
+  readonly values: readonly ChartValue[];
 }
 
 export interface LineChart {
@@ -44,16 +44,16 @@ export interface BarChart {
   readonly unit: string;
   readonly groups: readonly {
     readonly label: string;
-    readonly bars: readonly { readonly name: string; readonly tone: Tone; readonly value: Value }[];
+    readonly bars: readonly { readonly name: string; readonly tone: Tone; readonly value: ChartValue }[];
   }[];
 }
 
 export type Chart = LineChart | BarChart;
 
-const width = 360;
+const chartWidth = 360;
 const letterWidth = 6.7;
 /** Above this many points, a line is drawn without a marker on each. */
-const markersMax = 20;
+const maxPointsWithMarkers = 20;
 
 /**
  * Formats integers exactly, and other numbers with about three significant digits. It avoids `toFixed`, which rounds
@@ -66,7 +66,7 @@ export function formatNumber(value: number): string {
 }
 
 /** Returns about five round tick values for an axis from 0 to at least `max`. */
-function ticksTo(max: number): readonly number[] {
+function roundTicksUpTo(max: number): readonly number[] {
   const rough = (max > 0 ? max : 1) / 4;
   const power = 10 ** Math.floor(Math.log10(rough));
   const step = power * ([1, 2, 2.5, 5].find((factor) => factor * power >= rough) ?? 10);
@@ -77,22 +77,22 @@ function ticksTo(max: number): readonly number[] {
 const tickText = (tick: number): string => tick.toLocaleString("en-US", { maximumFractionDigits: 4 });
 const formatCoordinate = (pixels: number): string => String(Math.round(pixels * 10) / 10);
 
-function text(x: number, y: number, content: string, anchor = "middle", kind = "axis"): string {
+function svgText(x: number, y: number, content: string, anchor = "middle", kind = "axis"): string {
   return `<text x="${formatCoordinate(x)}" y="${formatCoordinate(y)}" text-anchor="${anchor}" class="${kind}">${escapeHtml(content)}</text>`;
 }
 
-function svg(title: string, height: number, parts: readonly string[]): string {
+function svgElement(title: string, height: number, parts: readonly string[]): string {
   const name = escapeHtml(title);
-  return `<svg viewBox="0 0 ${width} ${formatCoordinate(height)}" role="img" aria-label="${name}">${parts.join("")}</svg>`;
+  return `<svg viewBox="0 0 ${chartWidth} ${formatCoordinate(height)}" role="img" aria-label="${name}">${parts.join("")}</svg>`;
 }
 
-const isKnown = (value: Value): value is number => value !== undefined && Number.isFinite(value);
+const isFiniteValue = (value: ChartValue): value is number => value !== undefined && Number.isFinite(value);
 
 /**
  * Draws a data point's marker. The marker's shape depends on the series' colour, for colour-blind readers and for
  * print.
  */
-function marker(tone: Tone, x: number, y: number): string {
+function drawMarker(tone: Tone, x: number, y: number): string {
   if (tone === "first")
     return `<circle cx="${formatCoordinate(x)}" cy="${formatCoordinate(y)}" r="4" class="fill ${tone}"/>`;
   const turned =
@@ -106,10 +106,13 @@ interface Point {
 }
 
 /** Splits a series at its missing values, and returns the pixel coordinates of each unbroken run. */
-function splitAtGaps(values: readonly Value[], place: (index: number, value: number) => Point): Point[][] {
+function splitAtGaps(
+  values: readonly ChartValue[],
+  place: (index: number, value: number) => Point,
+): Point[][] {
   const runs: Point[][] = [[]];
   values.forEach((value, i) => {
-    if (isKnown(value)) runs.at(-1)?.push(place(i, value));
+    if (isFiniteValue(value)) runs.at(-1)?.push(place(i, value));
     else runs.push([]);
   });
   return runs.filter((run) => run.length > 0);
@@ -125,9 +128,9 @@ function drawLines({
   series,
   marks = [],
 }: LineChart): string {
-  const box = { left: 44, right: width - 14, top: 26, bottom: 178 };
-  const known = series.flatMap(({ values }) => values.filter(isKnown));
-  const yTicks = ticksTo(Math.max(least, ...known));
+  const box = { left: 44, right: chartWidth - 14, top: 26, bottom: 178 };
+  const known = series.flatMap(({ values }) => values.filter(isFiniteValue));
+  const yTicks = roundTicksUpTo(Math.max(least, ...known));
   const yMax = yTicks.at(-1) ?? 1;
   const low = xTicks === "scale" ? 0 : (x[0] ?? 0);
   const high = x.at(-1) ?? low;
@@ -137,75 +140,76 @@ function drawLines({
       ? (box.left + box.right) / 2
       : box.left + ((value - low) / (high - low)) * (box.right - box.left);
   const up = (value: number): number => box.bottom - (value / yMax) * (box.bottom - box.top);
-  const parts = [text(4, 13, yLabel, "start")];
+  const parts = [svgText(4, 13, yLabel, "start")];
   for (const tick of yTicks) {
     const y = formatCoordinate(up(tick));
     parts.push(`<line x1="${box.left}" x2="${box.right}" y1="${y}" y2="${y}" class="grid"/>`);
-    parts.push(text(box.left - 6, up(tick) + 4, tickText(tick), "end"));
+    parts.push(svgText(box.left - 6, up(tick) + 4, tickText(tick), "end"));
   }
-  const named = xTicks === "values" ? x : ticksTo(high).filter((tick) => tick <= high);
-  for (const tick of named) parts.push(text(across(tick), box.bottom + 17, tickText(tick)));
-  parts.push(text((box.left + box.right) / 2, box.bottom + 35, xLabel));
+  const named = xTicks === "values" ? x : roundTicksUpTo(high).filter((tick) => tick <= high);
+  for (const tick of named) parts.push(svgText(across(tick), box.bottom + 17, tickText(tick)));
+  parts.push(svgText((box.left + box.right) / 2, box.bottom + 35, xLabel));
   for (const mark of marks) {
     const place = formatCoordinate(across(mark.at));
     parts.push(`<line x1="${place}" x2="${place}" y1="${box.top}" y2="${box.bottom}" class="mark"/>`);
-    parts.push(text(across(mark.at) + 4, box.top + 10, mark.label, "start", "note"));
+    parts.push(svgText(across(mark.at) + 4, box.top + 10, mark.label, "start", "note"));
   }
-  if (known.length === 0) parts.push(text((box.left + box.right) / 2, 105, "no data", "middle", "note"));
+  if (known.length === 0) parts.push(svgText((box.left + box.right) / 2, 105, "no data", "middle", "note"));
   for (const { tone, values } of series) {
     const place = (i: number, value: number): Point => ({ x: across(x[i] ?? low), y: up(value) });
     for (const run of splitAtGaps(values, place)) {
       const path = run.map((point) => `${formatCoordinate(point.x)},${formatCoordinate(point.y)}`).join(" ");
       if (run.length > 1) parts.push(`<polyline points="${path}" class="line ${tone}"/>`);
-      if (run.length === 1 || (tone !== "reference" && values.length <= markersMax)) {
-        parts.push(...run.map((point) => marker(tone, point.x, point.y)));
+      if (run.length === 1 || (tone !== "reference" && values.length <= maxPointsWithMarkers)) {
+        parts.push(...run.map((point) => drawMarker(tone, point.x, point.y)));
       }
     }
   }
-  return svg(title, box.bottom + 42, parts);
+  return svgElement(title, box.bottom + 42, parts);
 }
 
 function drawBars({ title, unit, groups }: BarChart): string {
   const thickness = 15;
   const longest = Math.max(0, ...groups.map(({ label }) => label.length));
   const left = Math.min(150, 10 + longest * letterWidth);
-  const values = groups.flatMap(({ bars }) => bars.map(({ value }) => value).filter(isKnown));
+  const values = groups.flatMap(({ bars }) => bars.map(({ value }) => value).filter(isFiniteValue));
   const max = Math.max(0, ...values) || 1;
   // Leave room for the value label to the right of the longest bar.
-  const right = width - 12 - letterWidth * Math.max(0, ...values.map((value) => formatNumber(value).length));
-  const parts = [text(left, 13, unit, "start")];
+  const right =
+    chartWidth - 12 - letterWidth * Math.max(0, ...values.map((value) => formatNumber(value).length));
+  const parts = [svgText(left, 13, unit, "start")];
   let y = 22;
   for (const { label, bars } of groups) {
     const height = bars.length * (thickness + 2);
-    parts.push(text(left - 7, y + height / 2 + 3, label, "end"));
+    parts.push(svgText(left - 7, y + height / 2 + 3, label, "end"));
     for (const { tone, value } of bars) {
-      const length = isKnown(value) ? Math.max(1, (value / max) * (right - left)) : 0;
+      const length = isFiniteValue(value) ? Math.max(1, (value / max) * (right - left)) : 0;
       if (length > 0) {
         const size = `width="${formatCoordinate(length)}" height="${thickness}"`;
         parts.push(
           `<rect x="${formatCoordinate(left)}" y="${formatCoordinate(y)}" ${size} class="fill ${tone}"/>`,
         );
       }
-      const shown = isKnown(value) ? formatNumber(value) : "–";
-      parts.push(text(left + length + 5, y + 12, shown, "start", "value"));
+      const shown = isFiniteValue(value) ? formatNumber(value) : "–";
+      parts.push(svgText(left + length + 5, y + 12, shown, "start", "value"));
       y += thickness + 2;
     }
     y += 9;
   }
-  if (groups.length === 0) parts.push(text(width / 2, y + 14, "no data", "middle", "note"));
+  if (groups.length === 0) parts.push(svgText(chartWidth / 2, y + 14, "no data", "middle", "note"));
   const end = groups.length === 0 ? y + 24 : y - 5;
   parts.push(
     `<line x1="${formatCoordinate(left)}" x2="${formatCoordinate(left)}" y1="18" y2="${formatCoordinate(end)}" class="base"/>`,
   );
-  return svg(title, end + 4, parts);
+  return svgElement(title, end + 4, parts);
 }
 
 /** Draws a legend's key: a short sample of the chart's line or bar. */
-export function drawKey(kind: Chart["kind"], tone: Tone): string {
+export function drawLegendKey(kind: Chart["kind"], tone: Tone): string {
   const drawn =
     kind === "bars"
       ? `<rect y="1" width="28" height="10" class="fill ${tone}"/>`
-      : `<polyline points="0,6 28,6" class="line ${tone}"/>${tone === "reference" ? "" : marker(tone, 14, 6)}`;
+      : `<polyline points="0,6 28,6" class="line ${tone}"/>${tone === "reference" ? "" : drawMarker(tone, 14, 6)}`;
   return `<svg viewBox="0 0 28 12" aria-hidden="true">${drawn}</svg>`;
 }
 

@@ -5,8 +5,16 @@
 import { assert } from "../../src/lib/assert.ts";
 import type { BarChart } from "./charts.ts";
 import { formatNumber } from "./charts.ts";
-import { pygmy } from "./published.ts";
-import type { Section, Table } from "./report.ts";
+import {
+  cacheVariants,
+  type EvaluationOptions,
+  experimentItems,
+  itemPath,
+  type MarketPair,
+  topicPath,
+} from "./experiment-market.ts";
+import { publishedPygmyTimes } from "./published.ts";
+import type { ReportSection, Table } from "./report.ts";
 import {
   averageTimes,
   exactTierCells,
@@ -16,42 +24,41 @@ import {
   tierNames,
   tiers,
 } from "./timed-client.ts";
-import { caches, itemPath, type MarketPair, type Trial, topicPath, trialItems } from "./trial-market.ts";
 
 const buyCounts = { full: 1_000, quick: 20 } as const;
-const requestsPerTurn = 20;
-const reads = ["search", "lookup"] as const;
+const buysPerMarketTurn = 20;
+const readKinds = ["search", "lookup"] as const;
 
 export interface CoherenceResult {
   readonly buys: number;
   readonly buy: Readonly<Record<keyof MarketPair, TierTimes>>;
   /** The client's latency for a read that came from the cache, and for the first read after a buy. */
-  readonly hit: Readonly<Record<(typeof reads)[number], number | undefined>>;
-  readonly firstRead: Readonly<Record<(typeof reads)[number], number | undefined>>;
+  readonly hit: Readonly<Record<(typeof readKinds)[number], number | undefined>>;
+  readonly firstRead: Readonly<Record<(typeof readKinds)[number], number | undefined>>;
   /** The percentage of first reads after a purchase that the cache answered. */
-  readonly firstReadHits: Readonly<Record<(typeof reads)[number], number | undefined>>;
+  readonly firstReadHits: Readonly<Record<(typeof readKinds)[number], number | undefined>>;
 }
 
 const mean = (values: readonly number[]): number | undefined =>
   values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length;
 
-const [item = { name: "", topic: "" }] = trialItems(1);
-const paths = { search: topicPath(item.topic), lookup: itemPath(item.name) } as const;
+const [item = { name: "", topic: "" }] = experimentItems(1);
+const readPaths = { search: topicPath(item.topic), lookup: itemPath(item.name) } as const;
 
 /**
  * The read paths for the market without a cache. Reads with `consistency=stale` take no lease, so the leader sends that
  * front-end no invalidations.
  */
-const stalePaths = {
-  search: `${paths.search}&consistency=stale`,
-  lookup: `${paths.lookup}?consistency=stale`,
+const staleReadPaths = {
+  search: `${readPaths.search}&consistency=stale`,
+  lookup: `${readPaths.lookup}?consistency=stale`,
 } as const;
 
 /**
  * Measures what cache invalidation adds to a purchase and to the next read. The uncached market of `pair` must not have
  * served a read yet, or its front-end would hold a lease and receive invalidations.
  */
-export async function measureCoherence(pair: MarketPair, trial: Trial): Promise<CoherenceResult> {
+export async function measureCoherence(pair: MarketPair, trial: EvaluationOptions): Promise<CoherenceResult> {
   // Warm up, because the first requests of a process are slow.
   if (!trial.quick) await buyAndRead(pair, trial);
   const result = await buyAndRead(pair, trial);
@@ -60,7 +67,7 @@ export async function measureCoherence(pair: MarketPair, trial: Trial): Promise<
   return result;
 }
 
-async function buyAndRead(pair: MarketPair, { quick, signal }: Trial): Promise<CoherenceResult> {
+async function buyAndRead(pair: MarketPair, { quick, signal }: EvaluationOptions): Promise<CoherenceResult> {
   const count = quick ? buyCounts.quick : buyCounts.full;
   const clients = { cached: new TimedClient(pair.cached.url), uncached: new TimedClient(pair.uncached.url) };
   const buys = { cached: [] as TierTimes[], uncached: [] as TierTimes[] };
@@ -69,12 +76,12 @@ async function buyAndRead(pair: MarketPair, { quick, signal }: Trial): Promise<C
   const firstReadHits = { search: [] as number[], lookup: [] as number[] };
   try {
     while (buys.uncached.length < count) {
-      for (const cache of caches) {
+      for (const cache of cacheVariants) {
         const client = clients[cache];
-        for (let i = 0; i < requestsPerTurn; i++) {
+        for (let i = 0; i < buysPerMarketTurn; i++) {
           signal.throwIfAborted();
-          const kind = reads[i % reads.length] ?? "lookup";
-          const path = (cache === "cached" ? paths : stalePaths)[kind];
+          const kind = readKinds[i % readKinds.length] ?? "lookup";
+          const path = (cache === "cached" ? readPaths : staleReadPaths)[kind];
           const first = await client.send(path);
           // The first read has filled the cache, so this one measures a hit, and the next purchase has an entry to
           // invalidate.
@@ -90,9 +97,9 @@ async function buyAndRead(pair: MarketPair, { quick, signal }: Trial): Promise<C
       }
     }
   } finally {
-    for (const cache of caches) clients[cache].close();
+    for (const cache of cacheVariants) clients[cache].close();
   }
-  const of = (times: Record<(typeof reads)[number], readonly number[]>) => ({
+  const of = (times: Record<(typeof readKinds)[number], readonly number[]>) => ({
     search: mean(times.search),
     lookup: mean(times.lookup),
   });
@@ -124,7 +131,7 @@ function buyChart(title: string, cached: TierTimes, uncached: TierTimes): BarCha
 type ReadTimes = CoherenceResult["hit"];
 
 function readChart(title: string, hit: ReadTimes, firstRead: ReadTimes): BarChart {
-  const groups = reads.map((kind) => ({
+  const groups = readKinds.map((kind) => ({
     label: kind === "lookup" ? "look-up" : kind,
     bars: [
       { ...hitLegend, value: hit[kind] },
@@ -138,16 +145,29 @@ function readChart(title: string, hit: ReadTimes, firstRead: ReadTimes): BarChar
  * How much slower, in percent, a purchase is in one tier (client, front-end, catalog or replica) with caches than
  * without.
  */
-function overhead(cached: TierTimes, uncached: TierTimes, tier: (typeof tiers)[number]): number | undefined {
+function cacheOverheadPercent(
+  cached: TierTimes,
+  uncached: TierTimes,
+  tier: (typeof tiers)[number],
+): number | undefined {
   const [on, off] = [cached[tier], uncached[tier]];
   return on === undefined || off === undefined ? undefined : (on / off - 1) * 100;
 }
 
-export function describeCoherence({ buys, buy, hit, firstRead, firstReadHits }: CoherenceResult): Section {
-  const { buyWithInvalidation, buyWithoutInvalidation } = pygmy;
-  const publishedHit = { search: pygmy.cached.search.client, lookup: pygmy.cached.lookup.client };
+export function describeCoherence({
+  buys,
+  buy,
+  hit,
+  firstRead,
+  firstReadHits,
+}: CoherenceResult): ReportSection {
+  const { buyWithInvalidation, buyWithoutInvalidation } = publishedPygmyTimes;
+  const publishedHit = {
+    search: publishedPygmyTimes.cached.search.client,
+    lookup: publishedPygmyTimes.cached.lookup.client,
+  };
   const percent = (cached: TierTimes, uncached: TierTimes): string =>
-    `${formatNumber(overhead(cached, uncached, "client") ?? 0)} %`;
+    `${formatNumber(cacheOverheadPercent(cached, uncached, "client") ?? 0)} %`;
   const change = percent(buy.cached, buy.uncached);
   const result =
     buy.cached.client > buy.uncached.client
@@ -162,15 +182,15 @@ export function describeCoherence({ buys, buy, hit, firstRead, firstReadHits }: 
   ) => [
     [`${system}: with coherent caches, ms`, ...cells(cached)],
     [`${system}: without, ms`, ...cells(uncached)],
-    [`${system}: difference, %`, ...tiers.map((tier) => overhead(cached, uncached, tier))],
+    [`${system}: difference, %`, ...tiers.map((tier) => cacheOverheadPercent(cached, uncached, tier))],
   ];
   return {
     id: "coherence",
     title: "What coherent caches cost",
-    finding: `For the client, a buy ${result}. Published: ${percent(buyWithInvalidation, buyWithoutInvalidation)} longer. The first search after a buy took ${ms(firstRead.search)}, and a cached one ${ms(hit.search)}. Published: ${ms(pygmy.firstRead.search)} and ${ms(publishedHit.search)}.`,
+    finding: `For the client, a buy ${result}. Published: ${percent(buyWithInvalidation, buyWithoutInvalidation)} longer. The first search after a buy took ${ms(firstRead.search)}, and a cached one ${ms(hit.search)}. Published: ${ms(publishedPygmyTimes.firstRead.search)} and ${ms(publishedHit.search)}.`,
     reading:
       "In the first plots, compare the two bars of each tier: the difference is what it costs to keep the caches correct. The other plots show what a reader pays who comes right after a buy. Each plot has a scale of its own.",
-    method: `${formatNumber(buys)} buys of one item in each of two markets, one with a cache and one without, in turns of ${requestsPerTurn}. Before each buy the item is read, so that it is in the cache and has to be removed. Bazaar confirms a buy only after every cache has dropped the item, so that no later read is stale. Right after that, the leader sends the new stock of the item to the caches, so the next look-up is often answered by the cache again; a search has to ask a catalog. The tiers are measured as in the section above.`,
+    method: `${formatNumber(buys)} buys of one item in each of two markets, one with a cache and one without, in turns of ${buysPerMarketTurn}. Before each buy the item is read, so that it is in the cache and has to be removed. Bazaar confirms a buy only after every cache has dropped the item, so that no later read is stale. Right after that, the leader sends the new stock of the item to the caches, so the next look-up is often answered by the cache again; a search has to ask a catalog. The tiers are measured as in the section above.`,
     published:
       "The Pygmy system (table 4 and section 4.3 of its report): 1,000 sequential buys with and without the calls that invalidate the cache, and the first read after one, which was always a miss. Bazaar cannot switch invalidations off while it has a cache, so here the cache itself is off, and that market is read without a lease. The times from the cache are those of table 3. Section 4.3 also gives 48.2 ms for a look-up, which seems to mean a buy.",
     figures: [
@@ -193,7 +213,10 @@ export function describeCoherence({ buys, buy, hit, firstRead, firstReadHits }: 
       {
         title: "The first read after a buy",
         legend: [hitLegend, afterBuyLegend],
-        charts: [readChart("Bazaar", hit, firstRead), readChart("Published", publishedHit, pygmy.firstRead)],
+        charts: [
+          readChart("Bazaar", hit, firstRead),
+          readChart("Published", publishedHit, publishedPygmyTimes.firstRead),
+        ],
         table: {
           caption: "Average time that the client waited, in milliseconds",
           columns: ["reads", "search", "look-up"],
@@ -202,7 +225,11 @@ export function describeCoherence({ buys, buy, hit, firstRead, firstReadHits }: 
             ["Bazaar: first read after a buy", firstRead.search, firstRead.lookup],
             ["Bazaar: cache hits among those, %", firstReadHits.search, firstReadHits.lookup],
             ["Published: from the cache", `${publishedHit.search}`, `${publishedHit.lookup}`],
-            ["Published: first read after a buy", `${pygmy.firstRead.search}`, `${pygmy.firstRead.lookup}`],
+            [
+              "Published: first read after a buy",
+              `${publishedPygmyTimes.firstRead.search}`,
+              `${publishedPygmyTimes.firstRead.lookup}`,
+            ],
           ],
         },
       },

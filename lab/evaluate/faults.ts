@@ -9,30 +9,30 @@ import { startShop } from "../shopper/main.ts";
 import type { ShopSnapshot } from "../shopper/progress.ts";
 import type { BarChart, LineChart } from "./charts.ts";
 import { formatNumber } from "./charts.ts";
+import { type EvaluationOptions, experimentMarketOptions, withMarkets } from "./experiment-market.ts";
 import { toyStoreLeaderKilled } from "./published.ts";
-import { type Section, sumOf } from "./report.ts";
-import { type Trial, trialMarket, withMarkets } from "./trial-market.ts";
+import { type ReportSection, sumField } from "./report.ts";
 import { killByRole, type Victim } from "./victims.ts";
 
-const clients = 5;
+const clientCount = 5;
 /**
  * Look-up-and-order iterations per second, over all clients. This is far below the market's capacity, so only a fault
  * can cause a gap between orders.
  */
-const rateOf = (quick: boolean): number => (quick ? 20 : 100);
+const iterationsPerSecond = (quick: boolean): number => (quick ? 20 : 100);
 const warmUpRounds = { full: 200, quick: 5 } as const;
-const items = 10;
+const itemCount = 10;
 /** The cache is small: if it held all items, the catalogs would be idle, and killing one would show nothing. */
 const cacheSize = 3;
-const sampleMs = 250;
+const sampleIntervalMs = 250;
 /** The seconds of each phase of a run: before the kill, while the process is down, and after its restart. */
-const phases = { full: [3, 6, 4], quick: [0.3, 0.5, 0.3] } as const;
+const phaseSeconds = { full: [3, 6, 4], quick: [0.3, 0.5, 0.3] } as const;
 
 /**
  * The kinds of process to kill, in sequence. The leader is killed last, because it takes the leadership back some time
  * after its restart.
  */
-const faults = ["none", "replica", "catalog", "leader"] as const;
+const faultKinds = ["none", "replica", "catalog", "leader"] as const;
 const faultNames = {
   none: "nothing killed",
   replica: "replica killed",
@@ -40,7 +40,7 @@ const faultNames = {
   catalog: "catalog killed",
 } as const;
 
-type Fault = (typeof faults)[number];
+type Fault = (typeof faultKinds)[number];
 
 /** The result of one fault. The fields of `Victim` are empty if nothing was killed. */
 export interface FaultRun extends Victim {
@@ -75,12 +75,12 @@ export interface FaultResult {
   readonly replicas: readonly { readonly name: string; readonly position: number; readonly orders: number }[];
 }
 
-async function missesSoFar(market: Market): Promise<number> {
+async function totalCacheMisses(market: Market): Promise<number> {
   const counts = (await market.processes("frontend")).flatMap(({ cache }) => cache ?? []);
-  return sumOf(counts, "misses");
+  return sumField(counts, "misses");
 }
 
-function ratesOf(samples: readonly ShopSnapshot[], startNs: number): FaultRun["rates"] {
+function orderRatesFromSamples(samples: readonly ShopSnapshot[], startNs: number): FaultRun["rates"] {
   return samples.slice(1).map((sample, i) => {
     const before = samples[i] ?? sample;
     const seconds = (sample.atNs - before.atNs) / 1e9;
@@ -89,15 +89,19 @@ function ratesOf(samples: readonly ShopSnapshot[], startNs: number): FaultRun["r
   });
 }
 
-async function runFault(fault: Fault, market: Market, { quick, signal }: Trial): Promise<FaultRun> {
+async function runFault(
+  fault: Fault,
+  market: Market,
+  { quick, signal }: EvaluationOptions,
+): Promise<FaultRun> {
   signal.throwIfAborted();
-  const [before, down, after] = quick ? phases.quick : phases.full;
-  const rate = rateOf(quick);
-  const missesBefore = await missesSoFar(market);
-  const shop = startShop({ url: market.url, clients, p: 1, rate, seconds: 600, sides: "buy" });
+  const [before, down, after] = quick ? phaseSeconds.quick : phaseSeconds.full;
+  const rate = iterationsPerSecond(quick);
+  const missesBefore = await totalCacheMisses(market);
+  const shop = startShop({ url: market.url, clients: clientCount, p: 1, rate, seconds: 600, sides: "buy" });
   const samples = [shop.snapshot()];
   const startNs = samples[0]?.atNs ?? 0;
-  const timer = setInterval(() => samples.push(shop.snapshot()), sampleMs);
+  const timer = setInterval(() => samples.push(shop.snapshot()), sampleIntervalMs);
   // Each phase ends with a new order, so that an outage is measured between two orders even on a slow machine.
   const pause = async (seconds: number): Promise<void> => {
     await sleep(seconds * 1_000, undefined, { signal });
@@ -136,43 +140,49 @@ async function runFault(fault: Fault, market: Market, { quick, signal }: Trial):
   return {
     ...victim,
     leaderAfter,
-    misses: (await missesSoFar(market)) - missesBefore,
-    ...{ fault, killedAt, revivedAt, rates: ratesOf(samples, startNs) },
+    misses: (await totalCacheMisses(market)) - missesBefore,
+    ...{ fault, killedAt, revivedAt, rates: orderRatesFromSamples(samples, startNs) },
     ...{ orders, errors, mismatches, repeated, longestGapMs },
     slowestOrderMs: requests.order?.maxMs,
     slowestLookupMs: requests.lookup?.maxMs,
   };
 }
 
-export async function measureFaults(trial: Trial): Promise<FaultResult> {
-  const options = { market: trialMarket(items, { cache: cacheSize }) };
+export async function measureFaults(trial: EvaluationOptions): Promise<FaultResult> {
+  const options = { market: experimentMarketOptions(itemCount, { cache: cacheSize }) };
   return await withMarkets(options, trial, ({ market }) => runFaults(market, trial));
 }
 
-async function runFaults(market: Market, trial: Trial): Promise<FaultResult> {
+async function runFaults(market: Market, trial: EvaluationOptions): Promise<FaultResult> {
   // Warm up, because the first requests of a process are slow.
   const iterations = trial.quick ? warmUpRounds.quick : warmUpRounds.full;
-  const first = await startShop({ url: market.url, clients, p: 1, iterations, sides: "buy" }).done;
+  const first = await startShop({ url: market.url, clients: clientCount, p: 1, iterations, sides: "buy" })
+    .done;
   const warmUp = { orders: first.ordersPlaced, errors: first.errors, mismatches: first.mismatchesTotal };
   const runs: FaultRun[] = [];
-  for (const fault of faults) runs.push(await runFault(fault, market, trial));
+  for (const fault of faultKinds) runs.push(await runFault(fault, market, trial));
   await market.untilHealthy();
-  const differences = await market.differences("--deep");
+  const differences = await market.findReplicaDifferences("--deep");
   const replicas = (await market.processes("order")).map(({ name, position = 0, orders = 0 }) => ({
     name,
     position,
     orders,
   }));
-  return { rate: rateOf(trial.quick), warmUp, runs, differences, replicas };
+  return { rate: iterationsPerSecond(trial.quick), warmUp, runs, differences, replicas };
 }
 
 /**
  * Checks that the replicas' databases are equal, and hold as many orders as were confirmed. Returns a description of
  * the problem, or `undefined`.
  */
-export function databaseFault({ warmUp, runs, differences, replicas }: FaultResult): string | undefined {
+export function findDatabaseProblem({
+  warmUp,
+  runs,
+  differences,
+  replicas,
+}: FaultResult): string | undefined {
   if (differences !== "") return `the databases of the order replicas DIFFERED: ${differences}`;
-  const confirmed = sumOf([warmUp, ...runs], "orders");
+  const confirmed = sumField([warmUp, ...runs], "orders");
   const wrong = replicas.find(({ orders }) => orders !== confirmed);
   return (
     wrong &&
@@ -180,7 +190,7 @@ export function databaseFault({ warmUp, runs, differences, replicas }: FaultResu
   );
 }
 
-function timelineOf({ fault, name, was, rates, killedAt, revivedAt }: FaultRun, rate: number): LineChart {
+function orderRateChart({ fault, name, was, rates, killedAt, revivedAt }: FaultRun, rate: number): LineChart {
   const marks = [
     ...(killedAt === undefined ? [] : [{ at: killedAt, label: "killed" }]),
     ...(revivedAt === undefined ? [] : [{ at: revivedAt, label: "revived" }]),
@@ -198,9 +208,9 @@ function timelineOf({ fault, name, was, rates, killedAt, revivedAt }: FaultRun, 
   };
 }
 
-export function describeFaults(result: FaultResult): Section {
+export function describeFaults(result: FaultResult): ReportSection {
   const { rate, warmUp, runs, replicas } = result;
-  const total = (field: keyof typeof warmUp): string => formatNumber(sumOf([warmUp, ...runs], field));
+  const total = (field: keyof typeof warmUp): string => formatNumber(sumField([warmUp, ...runs], field));
   const leader = runs.find(({ fault }) => fault === "leader");
   const gaps: BarChart = {
     kind: "bars",
@@ -212,7 +222,7 @@ export function describeFaults(result: FaultResult): Section {
     })),
   };
   const verdict =
-    databaseFault(result) ??
+    findDatabaseProblem(result) ??
     `the databases of all ${replicas.length} order replicas were equal, with the ${total("orders")} confirmed orders in each.`;
   return {
     id: "faults",
@@ -220,13 +230,13 @@ export function describeFaults(result: FaultResult): Section {
     finding: `Clients saw ${total("errors")} errors and ${total("mismatches")} wrong answers. When ${leader?.name} was killed as ${leader?.was}, the longest time without a confirmed order was ${formatNumber(leader?.longestGapMs ?? 0)} ms. In the end ${verdict}`,
     reading:
       "The lines show how many orders were confirmed in each second. Vertical lines mark when a process was killed and when it was started again. A dip to 0 is a time in which clients waited. The bars show the longest such wait; with nothing killed, it is the normal distance between two orders.",
-    method: `${clients} clients look up and buy items, ${rate} times a second together, and query all their orders in the end. One process at a time is killed (SIGKILL), stays down, and is started again: an order replica that does not lead, a catalog, the leader. The table has each victim's role at that moment, from the market's logs. The cache holds ${cacheSize} of the ${items} items, and the two catalogs answer its misses in turn. If the leader dies, the front-end sends the unanswered orders to the next one. The client library repeats a request that failed, under the same key; the table says how often it had to. In the end, each replica computes a hash of its database, and the hashes are compared.`,
+    method: `${clientCount} clients look up and buy items, ${rate} times a second together, and query all their orders in the end. One process at a time is killed (SIGKILL), stays down, and is started again: an order replica that does not lead, a catalog, the leader. The table has each victim's role at that moment, from the market's logs. The cache holds ${cacheSize} of the ${itemCount} items, and the two catalogs answer its misses in turn. If the leader dies, the front-end sends the unanswered orders to the next one. The client library repeats a request that failed, under the same key; the table says how often it had to. In the end, each replica computes a hash of its database, and the hashes are compared.`,
     published: `The toy store's output document shows a client that ordered while the leader was killed: ${toyStoreLeaderKilled.failedOrders} order failed with status 500, and a new leader was chosen within about ${toyStoreLeaderKilled.seconds} s of that. The time of the kill is not logged. The order files of its three replicas were equal afterwards. Asterix also stopped its leader under load, and gives no times. It says that clients notice nothing, assuming that the leader never crashes between executing an order and notifying the replicas. Pygmy looks for failed servers every 5 s.`,
     figures: [
       {
         title: "Orders per second",
         legend: [{ name: "confirmed orders per second", tone: "first" }],
-        charts: [...runs.map((run) => timelineOf(run, rate)), gaps],
+        charts: [...runs.map((run) => orderRateChart(run, rate)), gaps],
         table: {
           caption: "What clients noticed",
           columns: [

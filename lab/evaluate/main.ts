@@ -2,15 +2,15 @@
 import type { MarketOptions } from "../harness/market.ts";
 import { type CacheSizeResult, describeCacheSizes, measureCacheSizes } from "./cache-size.ts";
 import { type CoherenceResult, describeCoherence, measureCoherence } from "./coherence.ts";
-import { databaseFault, describeFaults, type FaultResult, measureFaults } from "./faults.ts";
-import { describeLatency, type LatencyCell, measureLatency } from "./latency.ts";
+import { type EvaluationOptions, experimentMarketOptions, withMarkets } from "./experiment-market.ts";
+import { describeFaults, type FaultResult, findDatabaseProblem, measureFaults } from "./faults.ts";
+import { describeLatency, type LatencyMeasurement, measureLatency } from "./latency.ts";
 import { renderPage } from "./report.ts";
-import { factsOf, quickNotice, type Run, timeRun } from "./run-facts.ts";
+import { measureWithMetadata, quickRunNotice, type RunMetadata, runMetadataRows } from "./run-facts.ts";
 import { describeTiers, measureTiers, type TierResult } from "./tier-times.ts";
-import { type Trial, trialMarket, withMarkets } from "./trial-market.ts";
 
-export interface Evaluation extends Run {
-  readonly latency: readonly LatencyCell[];
+export interface Evaluation extends RunMetadata {
+  readonly latency: readonly LatencyMeasurement[];
   readonly tiers: TierResult;
   readonly coherence: CoherenceResult;
   readonly faults: FaultResult;
@@ -23,7 +23,7 @@ export interface Evaluation extends Run {
  * this rejects with the signal's reason.
  */
 export async function evaluate(
-  trial: Trial,
+  trial: EvaluationOptions,
   tell: (line: string) => void,
   compared: MarketOptions = {},
 ): Promise<Evaluation> {
@@ -34,10 +34,10 @@ export async function evaluate(
     tell(`  ${((performance.now() - begun) / 1_000).toFixed(0)} s`);
     return result;
   };
-  return await timeRun(trial, async () => {
+  return await measureWithMetadata(trial, async () => {
     const pair = {
-      cached: trialMarket(10, compared),
-      uncached: trialMarket(10, { ...compared, cache: "off" }),
+      cached: experimentMarketOptions(10, compared),
+      uncached: experimentMarketOptions(10, { ...compared, cache: "off" }),
     };
     const comparison = await withMarkets(pair, trial, async (markets) => ({
       // This experiment must run first: it needs the uncached front-end to hold no lease, and the other experiments'
@@ -53,25 +53,28 @@ export async function evaluate(
 }
 
 /** Whether no client got a wrong answer or an error, and all databases held exactly the confirmed orders. */
-export function isSound({ latency, faults }: Pick<Evaluation, "latency"> & Partial<Evaluation>): boolean {
+export function isEvaluationErrorFree({
+  latency,
+  faults,
+}: Pick<Evaluation, "latency"> & Partial<Evaluation>): boolean {
   const runs = [...latency, ...(faults === undefined ? [] : [faults.warmUp, ...faults.runs])];
   return (
     runs.every(({ errors, mismatches }) => errors + mismatches === 0) &&
-    (faults === undefined || databaseFault(faults) === undefined)
+    (faults === undefined || findDatabaseProblem(faults) === undefined)
   );
 }
 
-export function evaluationPage(evaluation: Evaluation, version: string, command: string): string {
+export function renderEvaluationPage(evaluation: Evaluation, version: string, command: string): string {
   const { quick } = evaluation;
   return renderPage({
     title: "Bazaar beside the published systems",
     introduction: [
       "Bazaar replaces the servers of four published course systems. This page repeats their experiments with Bazaar and shows the published figures where their documents have any. The document of the stock bazaar on Flask has none.",
       "The absolute times are not comparable. The published systems ran on other machines, years ago, and some of them over a real network; here the clients and all processes share one machine. Compare how the times change: with and without a cache, from tier to tier, before and after a fault. Differences of a few percent are noise.",
-      ...(quick ? [quickNotice] : []),
+      ...(quick ? [quickRunNotice] : []),
     ],
     facts: [
-      ...factsOf(evaluation, version, command),
+      ...runMetadataRows(evaluation, version, command),
       ["Market", "1 front-end, 2 catalogs, 3 order replicas; for the hit rate, a standalone market"],
     ],
     sections: [

@@ -8,7 +8,7 @@
  */
 import type { TierTimes } from "./timed-client.ts";
 
-export const pygmy = {
+export const publishedPygmyTimes = {
   uncached: {
     search: { catalog: 0.974, frontend: 8.715, client: 15.91 },
     lookup: { catalog: 0.929, frontend: 8.633, client: 15.78 },
@@ -29,7 +29,7 @@ export const pygmy = {
  * The latencies in milliseconds of individual requests in the Asterix client's log. The client ran on the servers'
  * machine.
  */
-export const asterixRequests = {
+export const publishedAsterixTimes = {
   lookup: [33.2870483, 4.8940182],
   order: [47.1129417, 16.6940689],
   query: [4.2529106, 3.2801628],

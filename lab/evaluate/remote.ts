@@ -7,11 +7,17 @@ import { ClientFailure } from "../../src/client/failure.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../../src/lib/command-line/command-failure.ts";
 import { poll } from "../harness/wait.ts";
 import { formatNumber } from "./charts.ts";
-import { describeLatency, type LatencyCell, measureTargets, plannedOrders, type Target } from "./latency.ts";
-import { renderPage, sumOf } from "./report.ts";
-import { factsOf, quickNotice, type Run, timeRun } from "./run-facts.ts";
-import { cacheLegend, type Trial } from "./trial-market.ts";
-import { clients } from "./workload.ts";
+import { cacheLegend, type EvaluationOptions } from "./experiment-market.ts";
+import {
+  describeLatency,
+  type LatencyMeasurement,
+  type MeasuredMarket,
+  measureMarketLatencies,
+  plannedOrders,
+} from "./latency.ts";
+import { renderPage, sumField } from "./report.ts";
+import { measureWithMetadata, quickRunNotice, type RunMetadata, runMetadataRows } from "./run-facts.ts";
+import { workloadClientCount } from "./workload.ts";
 
 /**
  * How many look-ups (each possibly followed by an order) every client makes for one point of a plot. If the stock is
@@ -20,12 +26,12 @@ import { clients } from "./workload.ts";
 const roundCounts = { full: 200, quick: 10, least: 5 } as const;
 const itemsMax = 10;
 /** The experiment uses only items with at least this many units in stock. */
-const stockMin = 20;
+const minItemStock = 20;
 const deadlineMs = 10_000;
 /** How long to wait for a first cache hit. A front-end bypasses its cache until it has obtained a lease. */
-const cacheSeenWithinMs = 5_000;
+const cacheHitTimeoutMs = 5_000;
 
-export interface RemoteTrial extends Trial {
+export interface RemoteTrial extends EvaluationOptions {
   readonly urls: readonly string[];
   readonly token: string | undefined;
   /**
@@ -35,15 +41,15 @@ export interface RemoteTrial extends Trial {
   announce(text: string): Promise<void>;
 }
 
-export interface RemoteEvaluation extends Run {
-  readonly markets: readonly (Omit<Target, "client"> & {
+export interface RemoteEvaluation extends RunMetadata {
+  readonly markets: readonly (Omit<MeasuredMarket, "client"> & {
     readonly url: string;
     readonly plannedOrders: number;
   })[];
-  readonly latency: readonly LatencyCell[];
+  readonly latency: readonly LatencyMeasurement[];
 }
 
-interface RemoteMarket extends Omit<Target, "cache"> {
+interface RemoteMarket extends Omit<MeasuredMarket, "cache"> {
   readonly url: string;
   /** The most iterations per client and plot point that the market's stock allows. */
   readonly rounds: number;
@@ -53,7 +59,7 @@ interface RemoteMarket extends Omit<Target, "cache"> {
  * Validates a `--url` and strips a trailing `/api`. The client library appends `/api` itself, which also bypasses a
  * published system's API served at `/`.
  */
-function baseUrlOf(address: string): string {
+function parseBaseUrl(address: string): string {
   const url = URL.parse(address);
   if (url === null || !/^https?:$/.test(url.protocol) || url.href !== url.origin + url.pathname) {
     throw usageFailure(
@@ -65,7 +71,7 @@ function baseUrlOf(address: string): string {
 }
 
 /** Rethrows an error. An error of the client library becomes a command-line error with advice for the user. */
-function fail(where: string, error: unknown): never {
+function rethrowWithAdvice(where: string, error: unknown): never {
   if (!(error instanceof ClientFailure)) throw error;
   if (error.code === "not-authorised") {
     throw usageFailure(
@@ -84,9 +90,13 @@ function fail(where: string, error: unknown): never {
  * Chooses the items to order from a remote market, and the largest number of iterations that buys at most half of each
  * item's stock. It changes nothing in the market.
  */
-async function inspect(url: string, client: BazaarClient, roundsMax: number): Promise<RemoteMarket> {
+async function planRemoteWorkload(
+  url: string,
+  client: BazaarClient,
+  roundsMax: number,
+): Promise<RemoteMarket> {
   const stocked = (await client.items()).items
-    .filter(({ quantity, uses }) => quantity >= stockMin && uses === undefined)
+    .filter(({ quantity, uses }) => quantity >= minItemStock && uses === undefined)
     .sort((a, b) => b.quantity - a.quantity)
     .slice(0, itemsMax);
   // Query an order now, so that a token without that permission fails before any order is placed.
@@ -108,14 +118,14 @@ async function usesCache({ client, items: [item = ""] }: RemoteMarket): Promise<
   return (await client.item(item)).facts.cache === "hit";
 }
 
-async function withCacheLabels(
+async function detectCachedMarket(
   markets: readonly RemoteMarket[],
-): Promise<readonly (RemoteMarket & Target)[]> {
+): Promise<readonly (RemoteMarket & MeasuredMarket)[]> {
   const cached = new Set<RemoteMarket>();
   await poll(async () => {
     for (const market of markets) if (await usesCache(market)) cached.add(market);
     return cached.size > 0;
-  }, cacheSeenWithinMs);
+  }, cacheHitTimeoutMs);
   if (markets.length === 2 && cached.size !== 1) {
     throw usageFailure(
       `Both markets have their cache ${cached.size === 0 ? "off" : "on"}, so no order was placed.`,
@@ -125,10 +135,10 @@ async function withCacheLabels(
   return markets.map((market) => ({ ...market, cache: cached.has(market) ? "cached" : "uncached" }));
 }
 
-async function measure(
-  targets: readonly (RemoteMarket & Target)[],
+async function announceAndMeasure(
+  targets: readonly (RemoteMarket & MeasuredMarket)[],
   { announce, signal }: RemoteTrial,
-): Promise<Omit<RemoteEvaluation, keyof Run>> {
+): Promise<Omit<RemoteEvaluation, keyof RunMetadata>> {
   const rounds = Math.min(...targets.map((target) => target.rounds));
   const markets = targets.map(({ url, cache, items }) => {
     return { url, cache, items, plannedOrders: plannedOrders(items, rounds).length };
@@ -139,49 +149,53 @@ async function measure(
   );
   signal.throwIfAborted();
   await announce(["This places real orders, and does not cancel them:", ...lines].join("\n"));
-  return { markets, latency: await measureTargets(targets, "remote", rounds, signal) };
+  return { markets, latency: await measureMarketLatencies(targets, "remote", rounds, signal) };
 }
 
 export async function evaluateRemote(trial: RemoteTrial): Promise<RemoteEvaluation> {
   const { urls, token, quick } = trial;
   if (urls.length > 2) throw usageFailure("Give --url once, or twice for markets with and without a cache.");
-  const options = { connections: clients, deadlineMs, ...(token !== undefined && { token }) };
+  const options = { connections: workloadClientCount, deadlineMs, ...(token !== undefined && { token }) };
   const connections = urls.map((url) => ({
     url,
-    client: new BazaarClient({ ...options, url: baseUrlOf(url) }),
+    client: new BazaarClient({ ...options, url: parseBaseUrl(url) }),
   }));
   const roundsMax = quick ? roundCounts.quick : roundCounts.full;
   try {
-    return await timeRun(trial, async () => {
+    return await measureWithMetadata(trial, async () => {
       const markets: RemoteMarket[] = [];
       for (const { url, client } of connections)
-        markets.push(await inspect(url, client, roundsMax).catch((error: unknown) => fail(url, error)));
-      return await measure(await withCacheLabels(markets), trial);
+        markets.push(
+          await planRemoteWorkload(url, client, roundsMax).catch((error: unknown) =>
+            rethrowWithAdvice(url, error),
+          ),
+        );
+      return await announceAndMeasure(await detectCachedMarket(markets), trial);
     });
   } catch (error) {
-    return fail(urls.join(" or "), error);
+    return rethrowWithAdvice(urls.join(" or "), error);
   } finally {
     for (const { client } of connections) client.close();
   }
 }
 
-export function remotePage(evaluation: RemoteEvaluation, version: string, command: string): string {
+export function renderRemotePage(evaluation: RemoteEvaluation, version: string, command: string): string {
   const { markets, latency } = evaluation;
   const described = markets.map(({ url, cache, items, plannedOrders: planned }): [string, string] => {
     const orders = latency.flatMap((cell) => (cell.cache === cache && cell.requests.order) || []);
-    const counts = `${formatNumber(sumOf(orders, "count"))} orders measured, of ${formatNumber(planned)} with the warm-up`;
+    const counts = `${formatNumber(sumField(orders, "count"))} orders measured, of ${formatNumber(planned)} with the warm-up`;
     return [`Market, ${cacheLegend[cache].name}`, `${url}: ${items.length} items, ${counts}`];
   });
   return renderPage({
     title: "Bazaar over a network",
     introduction: [
       "This page repeats the cloud experiment of the published systems. The machine and the version below are those of the clients.",
-      ...(evaluation.quick ? [quickNotice] : []),
+      ...(evaluation.quick ? [quickRunNotice] : []),
       ...(markets.length === 1
         ? ["To compare the cache on and off, give a second market with another --url."]
         : []),
     ],
-    facts: [...factsOf(evaluation, version, command), ...described],
+    facts: [...runMetadataRows(evaluation, version, command), ...described],
     sections: [describeLatency(latency)],
   });
 }

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LineChart } from "./charts.ts";
-import { type Figure, type Page, renderPage, type Section } from "./report.ts";
+import { type Figure, type ReportPage, type ReportSection, renderPage } from "./report.ts";
 
-const evil = `<img src=x onerror="alert('x')"> & <b>`;
+const htmlInjectionText = `<img src=x onerror="alert('x')"> & <b>`;
 
-function section(more: Partial<Section> = {}): Section {
+function sampleSection(more: Partial<ReportSection> = {}): ReportSection {
   return {
     id: "one",
     title: "One",
@@ -19,7 +19,7 @@ function section(more: Partial<Section> = {}): Section {
   };
 }
 
-function page(sections: readonly Section[], more: Partial<Page> = {}): string {
+function renderSamplePage(sections: readonly ReportSection[], more: Partial<ReportPage> = {}): string {
   return renderPage({
     title: "Report",
     introduction: ["Hello."],
@@ -29,21 +29,43 @@ function page(sections: readonly Section[], more: Partial<Page> = {}): string {
   });
 }
 
-const cellsOf = (html: string): readonly string[] =>
+const tableCellTexts = (html: string): readonly string[] =>
   Array.from(html.matchAll(/<t[dh]\b[^>]*>([^<]*)</g), ([, text = ""]) => text);
 
 test("text is HTML-escaped in every part of the evaluation report", () => {
   const chart: LineChart = {
-    ...{ kind: "lines", title: evil, x: [1], xTicks: "values", xLabel: evil, yLabel: evil },
-    series: [{ name: evil, tone: "first", values: [1] }],
+    ...{
+      kind: "lines",
+      title: htmlInjectionText,
+      x: [1],
+      xTicks: "values",
+      xLabel: htmlInjectionText,
+      yLabel: htmlInjectionText,
+    },
+    series: [{ name: htmlInjectionText, tone: "first", values: [1] }],
   } as const;
   const figure: Figure = {
-    ...{ title: evil, legend: [{ name: evil, tone: "first" }], charts: [chart] },
-    table: { caption: evil, columns: [evil, evil], rows: [[evil, evil]] },
+    ...{ title: htmlInjectionText, legend: [{ name: htmlInjectionText, tone: "first" }], charts: [chart] },
+    table: {
+      caption: htmlInjectionText,
+      columns: [htmlInjectionText, htmlInjectionText],
+      rows: [[htmlInjectionText, htmlInjectionText]],
+    },
   } as const;
-  const texts = { id: evil, title: evil, finding: evil, reading: evil, method: evil, published: evil };
-  const html = page([section({ ...texts, figures: [figure] })], {
-    ...{ title: evil, introduction: [evil], facts: [[evil, evil]] },
+  const texts = {
+    id: htmlInjectionText,
+    title: htmlInjectionText,
+    finding: htmlInjectionText,
+    reading: htmlInjectionText,
+    method: htmlInjectionText,
+    published: htmlInjectionText,
+  };
+  const html = renderSamplePage([sampleSection({ ...texts, figures: [figure] })], {
+    ...{
+      title: htmlInjectionText,
+      introduction: [htmlInjectionText],
+      facts: [[htmlInjectionText, htmlInjectionText]],
+    },
   });
   assert.doesNotMatch(html, /<img|<b>|onerror="/);
   // The text appears in the title, heading, introduction, a fact, a link, four section texts, and a figure's chart,
@@ -59,15 +81,17 @@ test("a table in the evaluation report rounds numbers, prints strings unchanged,
     columns: ["", "a", "b", "c"],
     rows: [["x", 1.23456, "8.715", undefined]],
   };
-  const html = page([section({ figures: [{ title: "t", legend: [], charts: [], table }] })]);
-  assert.deepEqual(cellsOf(html), ["", "a", "b", "c", "x", "1.23", "8.715", "–"]);
+  const html = renderSamplePage([
+    sampleSection({ figures: [{ title: "t", legend: [], charts: [], table }] }),
+  ]);
+  assert.deepEqual(tableCellTexts(html), ["", "a", "b", "c", "x", "1.23", "8.715", "–"]);
 });
 
 test("the evaluation report renders as a complete page even without sections, or with an empty table", () => {
   const table = { caption: "Nothing", columns: ["a"], rows: [] };
   for (const html of [
-    page([]),
-    page([section({ figures: [{ title: "t", legend: [], charts: [], table }] })]),
+    renderSamplePage([]),
+    renderSamplePage([sampleSection({ figures: [{ title: "t", legend: [], charts: [], table }] })]),
   ]) {
     assert.match(html, /^<!doctype html>[\s\S]*<\/html>\n$/);
     assert.doesNotMatch(html, /undefined|NaN/);
@@ -75,7 +99,7 @@ test("the evaluation report renders as a complete page even without sections, or
 });
 
 test("the evaluation report is one self-contained HTML file without scripts, with styles for dark mode and print", () => {
-  const html = page([section()]);
+  const html = renderSamplePage([sampleSection()]);
   assert.doesNotMatch(html, /<script|<link|<iframe|@import|url\(|https?:/);
   assert.match(html, /prefers-color-scheme: dark/);
   assert.match(html, /@media print/);

@@ -4,7 +4,7 @@
  */
 
 import { escapeHtml } from "../../src/lib/escape-html.ts";
-import { type Chart, drawChart, drawKey, formatNumber, type Tone } from "./charts.ts";
+import { type Chart, drawChart, drawLegendKey, formatNumber, type Tone } from "./charts.ts";
 
 export interface Table {
   readonly caption: string;
@@ -28,7 +28,7 @@ export interface Figure {
  * The report's section on one experiment. `reading` explains how to read the plots, `method` how they were measured,
  * and `published` what the course systems reported.
  */
-export interface Section {
+export interface ReportSection {
   readonly id: string;
   readonly title: string;
   /** The result in a sentence or two. */
@@ -39,23 +39,23 @@ export interface Section {
   readonly figures: readonly Figure[];
 }
 
-export interface Page {
+export interface ReportPage {
   readonly title: string;
   readonly introduction: readonly string[];
   /** Machine, version, date and command. */
   readonly facts: readonly (readonly [name: string, value: string])[];
-  readonly sections: readonly Section[];
+  readonly sections: readonly ReportSection[];
 }
 
 /** Sums one numeric field over all rows. */
-export function sumOf<Field extends string>(
+export function sumField<Field extends string>(
   rows: readonly Readonly<Record<Field, number>>[],
   field: Field,
 ): number {
   return rows.reduce((total, row) => total + row[field], 0);
 }
 
-const style = `
+const reportStyleSheet = `
 :root { color-scheme: light dark; --page: #fff; --ink: #1c2430; --soft: #5a6675; --rule: #d9dee5;
   --first: #1f6fb5; --second: #d0660a; --third: #6d4aa8; --reference: #7d8793; }
 @media (prefers-color-scheme: dark) { :root { --page: #14181e; --ink: #e6eaf0; --soft: #a3afbd; --rule: #39424e;
@@ -97,7 +97,7 @@ th:first-child { text-align: left; } th { font-weight: 600; } tbody th { font-we
   h2, h3, h4, dt, .legend { break-after: avoid; } .scroll { overflow: visible; } }
 `;
 
-function cell(value: string | number | undefined): string {
+function renderTableCell(value: string | number | undefined): string {
   if (value === undefined) return "<td>–</td>";
   return `<td>${escapeHtml(typeof value === "number" ? formatNumber(value) : value)}</td>`;
 }
@@ -108,7 +108,7 @@ function renderTable({ caption, columns, rows }: Table): string {
     const shown = typeof name === "number" ? formatNumber(name) : name;
     return `<tr><th scope="row">${escapeHtml(shown)}</th>${columns
       .slice(1)
-      .map((_, at) => cell(cells[at]))
+      .map((_, at) => renderTableCell(cells[at]))
       .join("")}</tr>`;
   });
   // The wrapper lets a wide table scroll sideways on a narrow screen; `tabindex` makes that work with the keyboard.
@@ -120,7 +120,7 @@ function renderTable({ caption, columns, rows }: Table): string {
 
 function renderFigure({ title, legend, charts, table }: Figure): string {
   const entries = legend.map(({ name, tone }) => {
-    return `<li>${drawKey(charts[0]?.kind ?? "bars", tone)}${escapeHtml(name)}</li>`;
+    return `<li>${drawLegendKey(charts[0]?.kind ?? "bars", tone)}${escapeHtml(name)}</li>`;
   });
   const drawn = charts.map((chart) => `<div><h4>${escapeHtml(chart.title)}</h4>${drawChart(chart)}</div>`);
   return `<figure><h3>${escapeHtml(title)}</h3>
@@ -129,7 +129,7 @@ function renderFigure({ title, legend, charts, table }: Figure): string {
 ${renderTable(table)}</figure>`;
 }
 
-function renderSection({ id, title, finding, reading, method, published, figures }: Section): string {
+function renderSection({ id, title, finding, reading, method, published, figures }: ReportSection): string {
   const note = (name: string, text: string): string => `<dt>${name}</dt><dd>${escapeHtml(text)}</dd>`;
   return `<section id="${escapeHtml(id)}"><h2>${escapeHtml(title)}</h2>
 <p class="finding">${escapeHtml(finding)}</p>
@@ -139,7 +139,7 @@ ${figures.map(renderFigure).join("\n")}
 ${note("What was published", published)}</dl></section>`;
 }
 
-export function renderPage({ title, introduction, facts, sections }: Page): string {
+export function renderPage({ title, introduction, facts, sections }: ReportPage): string {
   const links = sections.map((section) => {
     return `<li><a href="#${escapeHtml(section.id)}">${escapeHtml(section.title)}</a></li>`;
   });
@@ -150,7 +150,7 @@ export function renderPage({ title, introduction, facts, sections }: Page): stri
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <title>${escapeHtml(title)}</title>
-<style>${style}</style>
+<style>${reportStyleSheet}</style>
 </head>
 <body>
 <h1>${escapeHtml(title)}</h1>

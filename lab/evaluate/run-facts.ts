@@ -1,27 +1,29 @@
 /** When, where and for how long an evaluation ran. */
 import { statfsSync } from "node:fs";
 import { arch, cpus, release, tmpdir, totalmem, type } from "node:os";
-import type { Page } from "./report.ts";
-import type { Trial } from "./trial-market.ts";
+import type { EvaluationOptions } from "./experiment-market.ts";
+import type { ReportPage } from "./report.ts";
 
-export interface Run {
+export interface RunMetadata {
   readonly date: string;
   readonly machine: string;
   readonly quick: boolean;
   readonly seconds: number;
 }
 
-export const quickNotice =
+export const quickRunNotice =
   "This is the short form (--quick), with few requests. It shows that everything works, but its figures are rough.";
 
 /** Linux's magic number for tmpfs, a file system in memory. */
-const tmpfs = 0x01021994;
+const tmpfsMagicNumber = 0x01021994;
 
 function describeMachine(): string {
   const [processor] = cpus();
   const memory = `${Math.round(totalmem() / 2 ** 30)} GiB of memory`;
   const disk =
-    statfsSync(tmpdir()).type === tmpfs ? "; temporary data is in memory (tmpfs), not on a disk" : "";
+    statfsSync(tmpdir()).type === tmpfsMagicNumber
+      ? "; temporary data is in memory (tmpfs), not on a disk"
+      : "";
   return `${cpus().length} × ${processor?.model.trim() ?? "unknown processor"}, ${memory}, ${type()} ${release()} (${arch()}), Node.js ${process.version}${disk}`;
 }
 
@@ -29,10 +31,10 @@ function describeMachine(): string {
  * Runs `measure`, and adds the date, the machine and the duration to its results. If the trial's signal is aborted,
  * this rejects with the signal's reason.
  */
-export async function timeRun<Results>(
-  { quick, signal }: Trial,
+export async function measureWithMetadata<Results>(
+  { quick, signal }: EvaluationOptions,
   measure: () => Promise<Results>,
-): Promise<Run & Results> {
+): Promise<RunMetadata & Results> {
   const started = performance.now();
   const date = new Date().toISOString();
   try {
@@ -51,7 +53,11 @@ export async function timeRun<Results>(
   }
 }
 
-export function factsOf({ date, machine, seconds }: Run, version: string, command: string): Page["facts"] {
+export function runMetadataRows(
+  { date, machine, seconds }: RunMetadata,
+  version: string,
+  command: string,
+): ReportPage["facts"] {
   return [
     ["Machine", machine],
     ["Version", `Bazaar ${version}`],

@@ -4,8 +4,17 @@
  */
 import type { BarChart } from "./charts.ts";
 import { formatNumber } from "./charts.ts";
-import { pygmy } from "./published.ts";
-import type { Section, Table } from "./report.ts";
+import {
+  cacheLegend,
+  cacheVariants,
+  type EvaluationOptions,
+  experimentItems,
+  itemPath,
+  type MarketPair,
+  topicPath,
+} from "./experiment-market.ts";
+import { publishedPygmyTimes } from "./published.ts";
+import type { ReportSection, Table } from "./report.ts";
 import {
   averageTimes,
   exactTierCells,
@@ -15,15 +24,6 @@ import {
   tierNames,
   tiers,
 } from "./timed-client.ts";
-import {
-  cacheLegend,
-  caches,
-  itemPath,
-  type MarketPair,
-  type Trial,
-  topicPath,
-  trialItems,
-} from "./trial-market.ts";
 
 const requestCounts = { full: 1_000, quick: 50 } as const;
 /**
@@ -42,24 +42,28 @@ export interface TierResult {
   readonly times: Readonly<Record<keyof MarketPair, Readonly<Record<Operation, TierTimes>>>>;
 }
 
-const [item = { name: "", topic: "" }] = trialItems(1);
+const [item = { name: "", topic: "" }] = experimentItems(1);
 
-const requests: Readonly<Record<Operation, (client: TimedClient) => ReturnType<TimedClient["send"]>>> = {
-  search: (client) => client.send(topicPath(item.topic)),
-  lookup: (client) => client.send(itemPath(item.name)),
-  buy: (client) => client.send("/orders", { name: item.name, quantity: 1 }),
-};
+const sendByOperation: Readonly<Record<Operation, (client: TimedClient) => ReturnType<TimedClient["send"]>>> =
+  {
+    search: (client) => client.send(topicPath(item.topic)),
+    lookup: (client) => client.send(itemPath(item.name)),
+    buy: (client) => client.send("/orders", { name: item.name, quantity: 1 }),
+  };
 
-export async function measureTiers(pair: MarketPair, { quick, signal }: Trial): Promise<TierResult> {
+export async function measureTiers(
+  pair: MarketPair,
+  { quick, signal }: EvaluationOptions,
+): Promise<TierResult> {
   const count = quick ? requestCounts.quick : requestCounts.full;
   const clients = { cached: new TimedClient(pair.cached.url), uncached: new TimedClient(pair.uncached.url) };
   const measure = async (operation: Operation): Promise<Record<keyof MarketPair, TierTimes>> => {
     const samples = { cached: [] as TierTimes[], uncached: [] as TierTimes[] };
     while (samples.uncached.length < count) {
-      for (const cache of caches) {
+      for (const cache of cacheVariants) {
         for (let i = 0; i < requestsPerTurn; i++) {
           signal.throwIfAborted();
-          samples[cache].push((await requests[operation](clients[cache])).times);
+          samples[cache].push((await sendByOperation[operation](clients[cache])).times);
         }
       }
     }
@@ -67,8 +71,8 @@ export async function measureTiers(pair: MarketPair, { quick, signal }: Trial): 
   };
   try {
     for (const operation of operations) {
-      for (const cache of caches)
-        for (let i = 0; i < requestsPerTurn; i++) await requests[operation](clients[cache]);
+      for (const cache of cacheVariants)
+        for (let i = 0; i < requestsPerTurn; i++) await sendByOperation[operation](clients[cache]);
     }
     const search = await measure("search");
     const lookup = await measure("lookup");
@@ -80,29 +84,38 @@ export async function measureTiers(pair: MarketPair, { quick, signal }: Trial): 
     });
     return { count, times: { cached: of("cached"), uncached: of("uncached") } };
   } finally {
-    for (const cache of caches) clients[cache].close();
+    for (const cache of cacheVariants) clients[cache].close();
   }
 }
 
-const legend = caches.map((cache) => cacheLegend[cache]);
+const legend = cacheVariants.map((cache) => cacheLegend[cache]);
 
-type AllTimes = Readonly<Record<keyof MarketPair, Readonly<Record<Operation, TierTimes>>>>;
+type TierTimesByCacheAndOperation = Readonly<
+  Record<keyof MarketPair, Readonly<Record<Operation, TierTimes>>>
+>;
 
-function chartsOf(system: string, times: AllTimes): readonly BarChart[] {
+function tierCharts(system: string, times: TierTimesByCacheAndOperation): readonly BarChart[] {
   return operations.map((operation) => ({
     kind: "bars",
     title: `${system}: ${operationNames[operation]}`,
     unit: "ms",
     groups: tiers.map((tier) => ({
       label: tierNames[tier],
-      bars: legend.map((entry, i) => ({ ...entry, value: times[caches[i] ?? "cached"][operation][tier] })),
+      bars: legend.map((entry, i) => ({
+        ...entry,
+        value: times[cacheVariants[i] ?? "cached"][operation][tier],
+      })),
     })),
   }));
 }
 
-export function describeTiers({ count, times }: TierResult): Section {
-  const rowsOf = (system: string, all: AllTimes, cells: (times: TierTimes) => Table["rows"][number]) =>
-    caches.flatMap((cache) =>
+export function describeTiers({ count, times }: TierResult): ReportSection {
+  const rowsOf = (
+    system: string,
+    all: TierTimesByCacheAndOperation,
+    cells: (times: TierTimes) => Table["rows"][number],
+  ) =>
+    cacheVariants.flatMap((cache) =>
       operations.map((operation) => [
         `${system}, cache ${cache === "cached" ? "on" : "off"}: ${operationNames[operation]}`,
         ...cells(all[cache][operation]),
@@ -113,7 +126,7 @@ export function describeTiers({ count, times }: TierResult): Section {
   return {
     id: "tiers",
     title: "Time in each tier",
-    finding: `A client waits ${client("cached", "lookup")} ms for a look-up with the cache and ${client("uncached", "lookup")} ms without it, and ${client("cached", "buy")} ms for a buy. Published: ${formatNumber(pygmy.cached.lookup.client)}, ${formatNumber(pygmy.uncached.lookup.client)} and ${formatNumber(pygmy.cached.buy.client)} ms.`,
+    finding: `A client waits ${client("cached", "lookup")} ms for a look-up with the cache and ${client("uncached", "lookup")} ms without it, and ${client("cached", "buy")} ms for a buy. Published: ${formatNumber(publishedPygmyTimes.cached.lookup.client)}, ${formatNumber(publishedPygmyTimes.uncached.lookup.client)} and ${formatNumber(publishedPygmyTimes.cached.buy.client)} ms.`,
     reading:
       "A bar is the average time of one request. Compare bars within one plot, because each plot has a scale of its own. The time of the front-end includes the times of the tiers behind it, and that of the client includes everything. A dash means that the tier was never asked.",
     method: `One client sends ${formatNumber(count)} requests of each kind, one after the other, over one connection that stays open, always for the same item. Client: from before the request is sent until the whole reply has been read. Front-end: from the request's arrival until the reply is ready to be sent. Order and catalog: from the moment when the front-end asks that tier until it has the answer, so the way there and back is included. The front-end reports its times in the header Server-Timing of each reply. A request that does not reach a tier counts there as 0. Without a cache, each read asks a catalog, as a miss does. A buy never asks a catalog: the order replicas reduce the stock themselves, and two of three have the order on disk before the client gets its answer.`,
@@ -123,11 +136,14 @@ export function describeTiers({ count, times }: TierResult): Section {
       {
         title: "Bazaar and the published system",
         legend,
-        charts: [...chartsOf("Bazaar", times), ...chartsOf("Published", pygmy)],
+        charts: [...tierCharts("Bazaar", times), ...tierCharts("Published", publishedPygmyTimes)],
         table: {
           caption: "Average time in milliseconds",
           columns: ["requests", ...tiers.map((tier) => tierNames[tier])],
-          rows: [...rowsOf("Bazaar", times, tierCells), ...rowsOf("Published", pygmy, exactTierCells)],
+          rows: [
+            ...rowsOf("Bazaar", times, tierCells),
+            ...rowsOf("Published", publishedPygmyTimes, exactTierCells),
+          ],
         },
       },
     ],

@@ -1,12 +1,12 @@
 /** Tests how the time spent in each tier is parsed from the Server-Timing header, and averaged. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { averageTimes, tierTimes } from "./timed-client.ts";
+import { averageTimes, parseTierTimes } from "./timed-client.ts";
 
 test("tierTimes adds the catalog and order durations of a Server-Timing header to the front-end's time", () => {
-  const read = tierTimes("frontend;dur=0.5, order;dur=1, catalog;dur=2", 4);
+  const read = parseTierTimes("frontend;dur=0.5, order;dur=1, catalog;dur=2", 4);
   assert.deepEqual(read, { catalog: 2, order: 1, frontend: 3.5, client: 4 });
-  assert.deepEqual(tierTimes("frontend;dur=0.003", 1), { frontend: 0.003, client: 1 });
+  assert.deepEqual(parseTierTimes("frontend;dur=0.003", 1), { frontend: 0.003, client: 1 });
 });
 
 test("averageTimes counts 0 ms for a tier that one request skipped, and omits a tier that no request reached", () => {

@@ -39,13 +39,13 @@ export const tierCells = (times: TierTimes): readonly (number | undefined)[] =>
 export const exactTierCells = (times: TierTimes): readonly (string | undefined)[] =>
   tierCells(times).map((value) => value?.toString());
 
-const replyWithinMs = 30_000;
+const replyTimeoutMs = 30_000;
 
 /**
  * Parses a `Server-Timing` header. The header gives the front-end's time without its waits for the catalog and the
  * order replica, so those are added to it. `client` is the latency that the client measured.
  */
-export function tierTimes(serverTiming: string, client: number): TierTimes {
+export function parseTierTimes(serverTiming: string, client: number): TierTimes {
   const own = new Map(
     Array.from(serverTiming.matchAll(/(\w+);dur=([\d.]+)/g), ([, tier, ms]) => [tier, Number(ms)]),
   );
@@ -100,12 +100,12 @@ export class TimedClient {
           return reject(new Error(`${path} was answered with ${reply.statusCode}`));
         const { "server-timing": timing = "", "x-cache": cache } = reply.headers;
         resolve({
-          times: tierTimes(String(timing), tookMs),
+          times: parseTierTimes(String(timing), tookMs),
           cache: cache === undefined ? cache : String(cache),
         });
       });
     });
-    pending.setTimeout(replyWithinMs, () => pending.destroy(new Error(`${path} was not answered in time`)));
+    pending.setTimeout(replyTimeoutMs, () => pending.destroy(new Error(`${path} was not answered in time`)));
     pending.once("error", reject);
     pending.end(sent);
     return await promise;

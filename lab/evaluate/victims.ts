@@ -11,7 +11,7 @@ import type { Market } from "../harness/market.ts";
 import { eventually } from "../harness/wait.ts";
 
 /** The kind of process to kill. `replica` means a follower. */
-export type Role = "replica" | "leader" | "catalog";
+export type VictimRole = "replica" | "leader" | "catalog";
 
 export interface Victim {
   readonly name: string;
@@ -20,7 +20,7 @@ export interface Victim {
 }
 
 /** Finds the most recently killed process in `events`. Throws if it did not have `role` at that moment. */
-export function victimIn(events: readonly TimelineEvent[], role: Role): Victim {
+export function findVictimInEvents(events: readonly TimelineEvent[], role: VictimRole): Victim {
   const killedAt = events.findLastIndex(({ event }) => event.kind === "process-killed");
   const name = present(events[killedAt], "a killed process").process;
   const before = events.slice(0, killedAt);
@@ -47,7 +47,7 @@ export function victimIn(events: readonly TimelineEvent[], role: Role): Victim {
  * Kills a process with this role, and keeps it down. For the leader, the supervisor picks the process at the last
  * moment, and prevents a transfer of leadership in between.
  */
-export async function killByRole(market: Market, role: Role): Promise<Victim> {
+export async function killByRole(market: Market, role: VictimRole): Promise<Victim> {
   const logged = (): readonly TimelineEvent[] => readLoggedEvents(join(market.data, "logs"));
   const kills = (): number => logged().filter(({ event }) => event.kind === "process-killed").length;
   const earlier = kills();
@@ -55,5 +55,5 @@ export async function killByRole(market: Market, role: Role): Promise<Victim> {
     role === "replica" ? (await market.followers())[0] : role === "catalog" ? "catalog-1" : "leader";
   await market.ask({ verb: "kill", name: present(name, "a follower"), stayDown: true });
   await eventually("the kill to be logged", () => kills() > earlier);
-  return victimIn(logged(), role);
+  return findVictimInEvents(logged(), role);
 }

@@ -11,9 +11,9 @@ import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-fa
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
 import { Histogram, type LatencySummary } from "../shopper/histogram.ts";
 
-export const clients = 5;
-export const kinds = ["lookup", "order", "query"] as const;
-export type Kind = (typeof kinds)[number];
+export const workloadClientCount = 5;
+export const requestKinds = ["lookup", "order", "query"] as const;
+export type RequestKind = (typeof requestKinds)[number];
 
 /** A look-up, which may be followed by an order of one unit. */
 interface Round {
@@ -26,7 +26,7 @@ export type Workload = readonly (readonly Round[])[];
 
 export interface WorkloadResult {
   /** The latencies by kind of request. A kind that never occurred is absent. */
-  readonly requests: Partial<Record<Kind, LatencySummary>>;
+  readonly requests: Partial<Record<RequestKind, LatencySummary>>;
   /** Look-ups that the cache answered. */
   readonly hits: number;
   readonly errors: number;
@@ -45,7 +45,7 @@ export function drawWorkload(items: readonly string[], probability: number, roun
     item: present(items[integerBetween(random, 0, items.length - 1)], "an item"),
     orders: random() < probability,
   });
-  return Array.from({ length: clients }, () => Array.from({ length: rounds }, draw));
+  return Array.from({ length: workloadClientCount }, () => Array.from({ length: rounds }, draw));
 }
 
 /**
@@ -63,7 +63,7 @@ export async function runWorkload(
   const failures: unknown[] = [];
   let [hits, mismatches] = [0, 0];
   const isStopped = (): boolean => signal.aborted || failures.length > 0;
-  const timed = <Reply extends { readonly facts: ReplyFacts }>(kind: Kind, reply: Reply): Reply => {
+  const timed = <Reply extends { readonly facts: ReplyFacts }>(kind: RequestKind, reply: Reply): Reply => {
     times[kind].record(reply.facts.endNs - reply.facts.startNs);
     return reply;
   };
@@ -105,7 +105,7 @@ export async function runWorkload(
     if (error instanceof ClientFailure && error.code !== "not-authorised") return error.message;
     throw error;
   });
-  const occurred = kinds.filter((kind) => times[kind].count > 0);
+  const occurred = requestKinds.filter((kind) => times[kind].count > 0);
   const requests = Object.fromEntries(occurred.map((kind) => [kind, times[kind].summary()]));
   return { requests, hits, errors: errors.length, firstError: errors[0], mismatches };
 }

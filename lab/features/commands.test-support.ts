@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { acknowledgement, tick } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
-import { loadParts } from "../feature-parts.ts";
+import { loadFeatureParts } from "../feature-parts.ts";
 
 type ArbitrariesByKind = Readonly<Record<string, fc.WeightedArbitrary<Command>>>;
 
@@ -29,24 +29,24 @@ const kernelGenerator: ArbitrariesByKind = {
 export const generators: ArbitrariesByKind = Object.assign(
   {},
   kernelGenerator,
-  ...(await loadParts<ArbitrariesByKind>("generator.test-support.ts")),
+  ...(await loadFeatureParts<ArbitrariesByKind>("generator.test-support.ts")),
 );
 
-const operator = { id: 0, name: "local" };
+const operatorKey = { id: 0, name: "local" };
 
 /**
  * Generates the caller of a command. It is usually the operator, whose commands are accepted even when the market
  * requires API keys.
  */
-const actors = fc.oneof(
+const actorArbitrary = fc.oneof(
   { weight: 3, arbitrary: fc.constant(undefined) },
-  { weight: 6, arbitrary: fc.constant({ key: operator }) },
-  fc.constant({ key: operator, note: "counted" }),
-  fc.constant({ key: operator, buyer: "ann" }),
+  { weight: 6, arbitrary: fc.constant({ key: operatorKey }) },
+  fc.constant({ key: operatorKey, note: "counted" }),
+  fc.constant({ key: operatorKey, buyer: "ann" }),
   fc.integer({ min: 3, max: 12 }).map((id) => ({ key: { id, name: "web" } })),
 );
 
 /** Generates any command except those that bootstrap a market or change its rules version. */
 export const someCommand: fc.Arbitrary<Command> = fc
-  .tuple(fc.oneof(...Object.values(generators)), actors)
+  .tuple(fc.oneof(...Object.values(generators)), actorArbitrary)
   .map(([command, by]) => (by === undefined || !("id" in command) ? command : { ...command, by }));

@@ -8,9 +8,9 @@ import { generators } from "./commands.test-support.ts";
  * The commands that have no random generator, because each property test bootstraps its own market and chooses its own
  * rules version. bootstrap.test.ts and rules.test.ts in src/market/core test these commands.
  */
-const notDrawn = ["found", "found-items", "adopt-rules"];
+const commandsWithoutGenerator = ["found", "found-items", "adopt-rules"];
 
-for (const { name } of schema.commands.filter((each) => !notDrawn.includes(each.name))) {
+for (const { name } of schema.commands.filter((each) => !commandsWithoutGenerator.includes(each.name))) {
   test(`the command ${name} has a random generator for property tests`, () => {
     const feature = schema.features.find(({ commands }) => commands.some((each) => each.name === name));
     const file = feature === undefined ? "commands" : `${feature.name}/generator`;

@@ -3,7 +3,7 @@
  * from few items, few ids and small stocks, so that the generated commands affect each other.
  */
 import fc from "fast-check";
-import { inSession, underKey } from "../../src/app/fixture.test-support.ts";
+import { idempotencyKeyId, inSession } from "../../src/app/fixture.test-support.ts";
 import type { ValueOf } from "../../src/lib/codec.ts";
 import { orderNumber } from "../../src/lib/units.ts";
 import type { MetadataChange } from "../../src/market/values/metadata.ts";
@@ -26,7 +26,7 @@ export const requestId: fc.Arbitrary<RequestId> = fc.oneof(
   fc
     .tuple(fc.integer({ min: 0, max: 30 }), fc.integer({ min: 2, max: 4 }))
     .map(([sequence, session]) => inSession(sequence, session)),
-  fc.integer({ min: 0, max: 8 }).map(underKey),
+  fc.integer({ min: 0, max: 8 }).map(idempotencyKeyId),
   fc
     .tuple(fc.integer({ min: 7, max: 9 }), fc.integer({ min: 0, max: 2 }), fc.integer({ min: 1, max: 2 }))
     .map(([word, place, content]): RequestId => {
@@ -42,7 +42,7 @@ export const requestId: fc.Arbitrary<RequestId> = fc.oneof(
 /** Generates the optional `writeOff` field of commands that release a hold or cancel an order. */
 export const writeOff = fc.constantFrom<{ readonly writeOff?: true }>({}, {}, {}, { writeOff: true });
 
-export const earlyOrder = fc.constantFrom(0, 0, 1, 2).map((number) => orderNumber(number));
+export const earlyOrderNumber = fc.constantFrom(0, 0, 1, 2).map((number) => orderNumber(number));
 
 export const metadataChange = fc.constantFrom<MetadataChange>(
   [{ key: "note", value: "gift" }],

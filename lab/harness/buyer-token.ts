@@ -4,12 +4,12 @@
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
 
-const encodePart = (part: object): string => Buffer.from(JSON.stringify(part)).toString("base64url");
+const encodeJwtPart = (part: object): string => Buffer.from(JSON.stringify(part)).toString("base64url");
 
-const decodePart = (part: string): Readonly<Record<string, unknown>> =>
+const decodeJwtPart = (part: string): Readonly<Record<string, unknown>> =>
   JSON.parse(Buffer.from(part, "base64url").toString()) as Record<string, unknown>;
 
-const signature = (signed: string, secret: string): string =>
+const hmacSignature = (signed: string, secret: string): string =>
   createHmac("sha256", secret).update(signed).digest("base64url");
 
 /** Compares two secrets in constant time. */
@@ -19,20 +19,20 @@ export function isSameSecret(given: string, expected: string): boolean {
 }
 
 /** Signs a buyer's token. `secret` is an API key's secret, of the form `bzk_<id>_…`. */
-export function buyerToken(secret: string, customer: string, expiresAtMs: number): string {
-  const header = encodePart({ alg: "HS256", kid: secret.split("_")[1] });
-  const signed = `${header}.${encodePart({ sub: customer, exp: Math.floor(expiresAtMs / 1_000) })}`;
-  return `${signed}.${signature(signed, secret)}`;
+export function createBuyerToken(secret: string, customer: string, expiresAtMs: number): string {
+  const header = encodeJwtPart({ alg: "HS256", kid: secret.split("_")[1] });
+  const signed = `${header}.${encodeJwtPart({ sub: customer, exp: Math.floor(expiresAtMs / 1_000) })}`;
+  return `${signed}.${hmacSignature(signed, secret)}`;
 }
 
 /**
  * Verifies a buyer's token and returns its customer id, or `undefined` if the token is not signed with this secret or
  * has expired.
  */
-export function buyerOf(token: string, secret: string, nowMs: number): string | undefined {
+export function verifyBuyerToken(token: string, secret: string, nowMs: number): string | undefined {
   const [header = "", claims = "", given = ""] = token.split(".");
-  if (!isSameSecret(given, signature(`${header}.${claims}`, secret))) return undefined;
-  const { sub, exp } = decodePart(claims);
-  const isValid = decodePart(header).alg === "HS256" && typeof exp === "number" && exp * 1_000 > nowMs;
+  if (!isSameSecret(given, hmacSignature(`${header}.${claims}`, secret))) return undefined;
+  const { sub, exp } = decodeJwtPart(claims);
+  const isValid = decodeJwtPart(header).alg === "HS256" && typeof exp === "number" && exp * 1_000 > nowMs;
   return isValid && typeof sub === "string" ? sub : undefined;
 }

@@ -14,7 +14,7 @@ export interface Answer {
   readonly tookMs: number;
 }
 
-const answerWithinMs = 30_000;
+const defaultAnswerTimeoutMs = 30_000;
 
 export interface Request {
   /** Default: `POST` if there is a body, otherwise `GET`. */
@@ -43,7 +43,7 @@ export async function call(url: string, request: Request = {}): Promise<Answer> 
   if (key !== undefined) headers["idempotency-key"] = key;
   if (token !== undefined) headers.authorization = `Bearer ${token}`;
   const started = performance.now();
-  const signal = AbortSignal.timeout(request.answerWithinMs ?? answerWithinMs);
+  const signal = AbortSignal.timeout(request.answerWithinMs ?? defaultAnswerTimeoutMs);
   const reply = await new Promise<IncomingMessage>((resolve, reject) => {
     send(url, { method, headers, signal, agent: false }, resolve).on("error", reject).end(text);
   });
@@ -64,7 +64,7 @@ export function dataOf(answer: Answer): Readonly<Record<string, unknown>> {
  * Reads one metric from /metrics, keyed by process and summed over its other labels. A process that is too busy to
  * respond is missing from the result.
  */
-async function scrape(url: string, name: string): Promise<ReadonlyMap<string, number>> {
+async function scrapeMetric(url: string, name: string): Promise<ReadonlyMap<string, number>> {
   const { body } = await call(`${url}/metrics`);
   const series = new Map<string, number>();
   for (const [, process = "", value] of body.matchAll(
@@ -76,9 +76,13 @@ async function scrape(url: string, name: string): Promise<ReadonlyMap<string, nu
 }
 
 /** Polls /metrics until at least `processes` processes report the metric `name`, and returns its value for each. */
-export function seriesOf(url: string, name: string, processes = 0): Promise<ReadonlyMap<string, number>> {
+export function metricByProcess(
+  url: string,
+  name: string,
+  processes = 0,
+): Promise<ReadonlyMap<string, number>> {
   return eventually(`${name} of ${processes} processes`, async () => {
-    const series = await scrape(url, name);
+    const series = await scrapeMetric(url, name);
     return series.size >= processes && series;
   });
 }
@@ -86,12 +90,12 @@ export function seriesOf(url: string, name: string, processes = 0): Promise<Read
 /**
  * Polls /metrics until at least `processes` processes report the metric `name`, and returns the sum of their values.
  */
-export async function metric(url: string, name: string, processes = 0): Promise<number> {
-  return [...(await seriesOf(url, name, processes)).values()].reduce((sum, value) => sum + value, 0);
+export async function metricTotal(url: string, name: string, processes = 0): Promise<number> {
+  return [...(await metricByProcess(url, name, processes)).values()].reduce((sum, value) => sum + value, 0);
 }
 
 /** Polls /metrics until its text matches the pattern `line`. */
-export async function untilMetric(url: string, line: RegExp): Promise<void> {
+export async function waitForMetricLine(url: string, line: RegExp): Promise<void> {
   await eventually(`${line}`, async () => line.test((await call(`${url}/metrics`)).body));
 }
 
@@ -107,7 +111,7 @@ export async function sendRaw(port: number, bytes: string | Uint8Array): Promise
     socket.on("error", () => undefined);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     socket.once("close", () => resolve());
-    socket.setTimeout(answerWithinMs, () =>
+    socket.setTimeout(defaultAnswerTimeoutMs, () =>
       reject(new Error("the server neither responded nor closed the connection")),
     );
     socket.write(bytes);

@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { systemCode } from "../../src/lib/failure.ts";
+import { systemErrorCode } from "../../src/lib/failure.ts";
 import { internalHost, PortBlocks } from "../../src/lib/net/port-blocks.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import type { ControlReply, ControlRequest } from "../../src/processes/supervisor/control/control.ts";
@@ -24,13 +24,13 @@ import { askSupervisor } from "../../src/processes/supervisor/control/control-cl
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import {
   bazaar,
+  bazaarScriptPath,
   type CommandResult,
+  collectOutput,
   commandLineIncludes,
-  entry,
+  environmentWithoutBazaarSettings,
   hasExited,
   type Output,
-  outputOf,
-  ownEnvironment,
 } from "./processes.ts";
 import { Timeline, unexpectedExits } from "./timeline.ts";
 import { eventually, poll } from "./wait.ts";
@@ -77,14 +77,14 @@ export interface MarketOptions {
   readonly freshStatusWithinMs?: number;
 }
 
-const startWithinMs = 120_000;
-const stopWithinMs = 30_000;
-const comparedWithinMs = 60_000;
+const startTimeoutMs = 120_000;
+const stopTimeoutMs = 30_000;
+const replicaCheckTimeoutMs = 60_000;
 /**
  * How long to wait for the preferred replica to become leader. A leader hands over after ten seconds, but never to a
  * replica that answers slowly.
  */
-const transferWithinMs = 15_000;
+const leaderTransferTimeoutMs = 15_000;
 const logLinesShown = 25;
 /**
  * Reserves ports for test markets. The calling process holds the reservations: if `up` held them, they would end with
@@ -96,7 +96,7 @@ const publicPorts = new PortBlocks(Math.random);
  * A watchdog shell script that cleans up if the process that started a market ends without closing it. When its
  * standard input ends, it stops `up` (pid $0, provided that its command line contains $1) and removes the directory $2.
  */
-const guardScript = `
+const cleanupWatchdogScript = `
 cat > /dev/null
 if tr "\\0" " " < "/proc/$0/cmdline" 2> /dev/null | grep -qF -- "$1"; then
   kill -TERM "$0"
@@ -111,17 +111,17 @@ export class Market {
   readonly #freshStatusWithinMs: number;
   #options: MarketOptions;
   #child: ChildProcess | undefined;
-  #guard: ChildProcess | undefined;
+  #cleanupWatchdog: ChildProcess | undefined;
   #exited: Promise<number | null> = Promise.resolve(null);
   #output: Output = { stdout: "", stderr: "" };
   #url = "";
   #timeline: Timeline | undefined;
   /** The pid of every market process that has appeared in a status, so that `close` can kill leftovers. */
-  readonly #seen = new Set<number>();
+  readonly #seenPids = new Set<number>();
   /** The pids of processes that the caller killed directly, not through the supervisor. Their exits are expected. */
-  readonly #ended = new Set<number>();
+  readonly #killedPids = new Set<number>();
   /** The pids of processes that the caller paused directly with SIGSTOP, not through the supervisor. */
-  readonly #paused = new Set<number | null>();
+  readonly #pausedPids = new Set<number | null>();
 
   private constructor(options: MarketOptions) {
     this.#options = options;
@@ -157,7 +157,15 @@ export class Market {
     this.#timeline = undefined;
     const started = performance.now();
     const port = this.#url === "" ? await publicPorts.choose(internalHost) : this.port;
-    const words = [options.entry ?? entry, "up", "--data", this.data, "--port", `${port}`, ...this.#flags()];
+    const words = [
+      options.entry ?? bazaarScriptPath,
+      "up",
+      "--data",
+      this.data,
+      "--port",
+      `${port}`,
+      ...this.#upFlags(),
+    ];
     // Reserve a port for the web console too: its default port could fall into a range reserved for another test
     // market.
     if (!words.includes("--console")) words.push("--console", `${await publicPorts.choose(internalHost)}`);
@@ -168,7 +176,7 @@ export class Market {
     const [command = "", ...rest] = [...limited, process.execPath, ...words];
     const child = spawn(command, rest, {
       stdio: ["ignore", "pipe", "pipe"],
-      env: { ...ownEnvironment(), ...environment },
+      env: { ...environmentWithoutBazaarSettings(), ...environment },
       // Use a separate process group, so that Ctrl-C reaches only the calling process, which may still need the market.
       detached: true,
     });
@@ -176,28 +184,28 @@ export class Market {
     child.once("close", (code) => exited(code));
     this.#child = child;
     this.#exited = promise;
-    this.#output = outputOf(child);
-    this.#guard?.kill("SIGKILL");
+    this.#output = collectOutput(child);
+    this.#cleanupWatchdog?.kill("SIGKILL");
     const removed = directory === undefined ? this.directory : "";
-    this.#guard = spawn("sh", ["-c", guardScript, `${child.pid}`, this.data, removed], {
+    this.#cleanupWatchdog = spawn("sh", ["-c", cleanupWatchdogScript, `${child.pid}`, this.data, removed], {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,
     });
     this.#url = await eventually(
       "the market to be ready",
       () => {
-        if (hasExited(child)) throw new Error(`up exited with ${child.exitCode}:\n${this.said}`);
+        if (hasExited(child)) throw new Error(`up exited with ${child.exitCode}:\n${this.supervisorOutput}`);
         if (options.isReadyWhen?.test(this.#output.stdout)) return "";
         return /^ready in .*: (https?:\S+)/m.exec(this.#output.stdout)?.[1];
       },
-      startWithinMs,
+      startTimeoutMs,
     );
     const tookMs = performance.now() - started;
     await this.status();
     return tookMs;
   }
 
-  #flags(): readonly string[] {
+  #upFlags(): readonly string[] {
     const { orders, frontends, catalogs, cache, logKeep, logSegment, definition, words = [] } = this.#options;
     const market = definition && this.file("market.json");
     const named = {
@@ -224,7 +232,7 @@ export class Market {
   }
 
   /** The stdout and stderr of `bazaar up` since its latest start. */
-  get said(): string {
+  get supervisorOutput(): string {
     return this.#output.stdout + this.#output.stderr;
   }
 
@@ -260,7 +268,7 @@ export class Market {
   }
 
   /** The cluster's name from cluster.json, which the market's processes send in their handshakes. */
-  get cluster(): string {
+  get clusterName(): string {
     const file: unknown = JSON.parse(readFileSync(join(this.data, "cluster.json"), "utf8"));
     return (file as { cluster: string }).cluster;
   }
@@ -274,7 +282,7 @@ export class Market {
 
   async status(): Promise<ClusterStatus> {
     const isStale = ({ silent, host, pid }: ProcessRow): boolean =>
-      silent === true && host === undefined && !this.#paused.has(pid);
+      silent === true && host === undefined && !this.#pausedPids.has(pid);
     const untilMs = performance.now() + this.#freshStatusWithinMs;
     let cluster = await this.#askStatus();
     while (cluster.processes.some(isStale) && performance.now() < untilMs) cluster = await this.#askStatus();
@@ -284,7 +292,7 @@ export class Market {
   async #askStatus(): Promise<ClusterStatus> {
     const reply = await this.ask({ verb: "status" });
     if (reply.kind !== "status") throw new Error(`not a status: ${JSON.stringify(reply)}`);
-    for (const { pid } of reply.cluster.processes) if (pid !== null) this.#seen.add(pid);
+    for (const { pid } of reply.cluster.processes) if (pid !== null) this.#seenPids.add(pid);
     return reply.cluster;
   }
 
@@ -308,7 +316,7 @@ export class Market {
   }
 
   /** Wait until a replica other than `name` leads. Returns its name. */
-  async leaderAfter(name: string): Promise<string> {
+  async waitForLeaderOtherThan(name: string): Promise<string> {
     return await eventually(`another leader than ${name}`, async () => {
       const { leader } = await this.#askStatus();
       return leader !== null && leader !== name ? leader : undefined;
@@ -326,12 +334,12 @@ export class Market {
   }
 
   /**
-   * Waits up to `transferWithinMs` for the preferred replica to become leader, and returns even if it does not. Does
+   * Waits up to `leaderTransferTimeoutMs` for the preferred replica to become leader, and returns even if it does not. Does
    * nothing if the log is in etcd or PostgreSQL.
    */
   async awaitPreferredLeader(): Promise<void> {
     if ((await this.status()).engine === "embedded")
-      await poll(() => this.hasPreferredLeader(), transferWithinMs);
+      await poll(() => this.hasPreferredLeader(), leaderTransferTimeoutMs);
   }
 
   /** Waits for a leader, and returns the names of the followers. */
@@ -377,17 +385,17 @@ export class Market {
     return timeline;
   }
 
-  /** Tells `unexpectedEnds` not to report the exit of the process with this pid. */
+  /** Tells `findUnexpectedExits` not to report the exit of the process with this pid. */
   expectExit(pid: number | null): void {
-    if (pid !== null) this.#ended.add(pid);
+    if (pid !== null) this.#killedPids.add(pid);
   }
 
   /**
    * Describes the process exits that the caller did not cause. By default it reads the log files, whose size is
    * limited; after a long run, pass the events of `watch` instead.
    */
-  async unexpectedEnds(events = readLoggedEvents(join(this.data, "logs"))): Promise<readonly string[]> {
-    return unexpectedExits(events, this.#ended);
+  async findUnexpectedExits(events = readLoggedEvents(join(this.data, "logs"))): Promise<readonly string[]> {
+    return unexpectedExits(events, this.#killedPids);
   }
 
   /** Send a signal to these processes at the same time. */
@@ -395,17 +403,17 @@ export class Market {
     for (const { pid } of rows) {
       if (pid === null || !commandLineIncludes(pid, this.data)) continue;
       if (signal === "SIGKILL" || signal === "SIGTERM") this.expectExit(pid);
-      if (signal === "SIGSTOP") this.#paused.add(pid);
-      if (signal === "SIGCONT") this.#paused.delete(pid);
+      if (signal === "SIGSTOP") this.#pausedPids.add(pid);
+      if (signal === "SIGCONT") this.#pausedPids.delete(pid);
       try {
         process.kill(pid, signal);
       } catch (error) {
-        if (systemCode(error) !== "ESRCH") throw error; // It has just exited.
+        if (systemErrorCode(error) !== "ESRCH") throw error; // It has just exited.
       }
     }
   }
 
-  async #signalNamed(signal: NodeJS.Signals, names: readonly string[]): Promise<void> {
+  async #signalByName(signal: NodeJS.Signals, names: readonly string[]): Promise<void> {
     const { processes } = await this.#askStatus();
     this.signal(
       signal,
@@ -415,15 +423,15 @@ export class Market {
 
   /** Kill these processes. The supervisor starts them again. */
   async kill(...names: readonly string[]): Promise<void> {
-    await this.#signalNamed("SIGKILL", names);
+    await this.#signalByName("SIGKILL", names);
   }
 
   async pause(...names: readonly string[]): Promise<void> {
-    await this.#signalNamed("SIGSTOP", names);
+    await this.#signalByName("SIGSTOP", names);
   }
 
   async resume(...names: readonly string[]): Promise<void> {
-    await this.#signalNamed("SIGCONT", names);
+    await this.#signalByName("SIGCONT", names);
     for (const { name, life } of (await this.status()).processes) {
       // A process that the supervisor paused must be resumed by the supervisor.
       if (names.includes(name) && life === "paused") await this.ask({ verb: "resume", name });
@@ -431,7 +439,7 @@ export class Market {
   }
 
   /** Kill or pause the leader, even if leadership is just being transferred. Returns its name. */
-  async strikeLeader(how: "kill" | "pause"): Promise<string> {
+  async killOrPauseLeader(how: "kill" | "pause"): Promise<string> {
     const reply = await this.ask({ verb: how, name: "leader", stayDown: false });
     const struck = reply.kind === "done" ? /^order-\d+/.exec(reply.message)?.[0] : undefined;
     if (struck === undefined) throw new Error(`no process was struck: ${JSON.stringify(reply)}`);
@@ -439,7 +447,7 @@ export class Market {
   }
 
   /** Kills a process, and tells the supervisor not to restart it until `start` is called. */
-  async hold(name: string): Promise<void> {
+  async killAndKeepDown(name: string): Promise<void> {
     await this.ask({ verb: "kill", name, stayDown: true });
     await eventually(`${name} to be down`, async () => {
       const { life, pid } = await this.process(name);
@@ -460,14 +468,14 @@ export class Market {
    * Compares the replicas by running `bazaar check`. Returns its output if the check fails, or "" if the replicas
    * agree.
    */
-  async differences(...words: readonly string[]): Promise<string> {
+  async findReplicaDifferences(...words: readonly string[]): Promise<string> {
     let said = "";
     const code = await poll(async () => {
       const checked = await this.run("check", ...words);
       said = `check ended with ${checked.code}: ${checked.stdout}${checked.stderr}`;
       // Exit code 4 means that not all replicas could be compared yet.
       return checked.code !== 4 && `${checked.code}`;
-    }, comparedWithinMs);
+    }, replicaCheckTimeoutMs);
     return code === "0" ? "" : said;
   }
 
@@ -482,7 +490,7 @@ export class Market {
       const lines = readFileSync(join(logs, name), "utf8").trimEnd().split("\n");
       return [`${name}:`, ...lines.slice(-logLinesShown)].join("\n  ");
     });
-    return [this.said, this.#timeline?.describe() ?? "", ...ends].join("\n");
+    return [this.supervisorOutput, this.#timeline?.describe() ?? "", ...ends].join("\n");
   }
 
   /** Stop all processes gracefully, as Ctrl-C does. */
@@ -490,24 +498,24 @@ export class Market {
     const child = this.#child;
     if (child !== undefined && !hasExited(child)) {
       child.kill("SIGTERM");
-      const timer = setTimeout(() => child.kill("SIGKILL"), stopWithinMs);
+      const timer = setTimeout(() => child.kill("SIGKILL"), stopTimeoutMs);
       await this.#exited;
       clearTimeout(timer);
     }
-    this.#guard?.kill("SIGKILL");
+    this.#cleanupWatchdog?.kill("SIGKILL");
   }
 
   /** Stops the market and removes its directory, unless the caller supplied that as `MarketOptions.directory`. */
   async close(): Promise<void> {
     await this.stop();
-    for (const pid of this.#seen) if (commandLineIncludes(pid, this.data)) process.kill(pid, "SIGKILL");
+    for (const pid of this.#seenPids) if (commandLineIncludes(pid, this.data)) process.kill(pid, "SIGKILL");
     if (this.#options.directory !== undefined) return;
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }
 
   /** The pids of all the market's processes that have appeared in any status so far. */
   get pidsSeen(): readonly number[] {
-    return [...this.#seen];
+    return [...this.#seenPids];
   }
 }
 

@@ -10,15 +10,15 @@ import { programFolder } from "../../src/lib/module-url.ts";
  * This process's environment without the variables that configure Bazaar, so that a test market cannot connect to a
  * developer's real log store or backup archive.
  */
-export function ownEnvironment(): NodeJS.ProcessEnv {
+export function environmentWithoutBazaarSettings(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isOperatorsVariable(name)));
 }
 
 /** The path of the `bazaar` command's script, to be run with `process.execPath`. */
-export const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
+export const bazaarScriptPath = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
 
 /** The timeout for running a `bazaar` subcommand. It is long because `check --deep` is slow after hours of load. */
-const commandWithinMs = 180_000;
+const commandTimeoutMs = 180_000;
 
 export interface Output {
   stdout: string;
@@ -31,7 +31,7 @@ export interface CommandResult extends Readonly<Output> {
 }
 
 /** Collects a child process's stdout and stderr from now on. The returned object is updated as output arrives. */
-export function outputOf(child: ChildProcess): Output {
+export function collectOutput(child: ChildProcess): Output {
   const output = { stdout: "", stderr: "" };
   for (const name of ["stdout", "stderr"] as const) {
     child[name]?.setEncoding("utf8").on("data", (text: string) => {
@@ -42,19 +42,23 @@ export function outputOf(child: ChildProcess): Output {
 }
 
 /** Resolves when the process has exited and its output has ended. */
-export async function exitOf(child: ChildProcess): Promise<CommandResult> {
-  const output = outputOf(child);
+export async function waitForExit(child: ChildProcess): Promise<CommandResult> {
+  const output = collectOutput(child);
   const [code] = (await once(child, "close")) as [number | null];
   return { code, ...output };
 }
 
 /**
- * Runs `bazaar` with these arguments. If it does not exit within `commandWithinMs`, it is killed, and the result's
+ * Runs `bazaar` with these arguments. If it does not exit within `commandTimeoutMs`, it is killed, and the result's
  * `code` is `null`.
  */
 export async function bazaar(...words: readonly string[]): Promise<CommandResult> {
-  const limit = { timeout: commandWithinMs, killSignal: "SIGKILL", env: ownEnvironment() } as const;
-  return await exitOf(spawn(process.execPath, [entry, ...words], limit));
+  const limit = {
+    timeout: commandTimeoutMs,
+    killSignal: "SIGKILL",
+    env: environmentWithoutBazaarSettings(),
+  } as const;
+  return await waitForExit(spawn(process.execPath, [bazaarScriptPath, ...words], limit));
 }
 
 export const hasExited = ({ exitCode, signalCode }: ChildProcess): boolean =>

@@ -13,7 +13,7 @@ export interface RawReply {
  * Returns a handler for a socket's data, which must be decoded as latin1. It calls `each` for every complete reply.
  * Every reply must have a `Content-Length`.
  */
-export function replySplitter(each: (reply: RawReply) => void): (text: string) => void {
+export function createReplySplitter(each: (reply: RawReply) => void): (text: string) => void {
   let received = "";
   return (text) => {
     received += text;

@@ -5,56 +5,64 @@ import { Timeline, unexpectedExits } from "./timeline.ts";
 
 type Event = TimelineEvent["event"];
 
-const eventsOf = (...events: readonly (readonly [string, Event])[]): TimelineEvent[] =>
+const timelineEvents = (...events: readonly (readonly [string, Event])[]): TimelineEvent[] =>
   events.map(([process, event], at) => ({ at, process, event }));
-const started = (pid: number): Event => ({ kind: "process-started", pid });
-const exited = (code: number | null, signal: string | null, wanted = false): Event => {
+const startedEvent = (pid: number): Event => ({ kind: "process-started", pid });
+const exitedEvent = (code: number | null, signal: string | null, wanted = false): Event => {
   return { kind: "process-exited", code, signal, wanted, restartInMs: 0 };
 };
 
-const cases: readonly (readonly [name: string, events: TimelineEvent[], found: readonly string[]])[] = [
+const unexpectedExitCases: readonly (readonly [
+  name: string,
+  events: TimelineEvent[],
+  found: readonly string[],
+])[] = [
   [
     "unexpectedExits reports a process that exits by itself",
-    eventsOf(["order-1", started(10)], ["order-1", exited(1, null)]),
+    timelineEvents(["order-1", startedEvent(10)], ["order-1", exitedEvent(1, null)]),
     ["order-1 (process 10) exited unexpectedly with code 1"],
   ],
   [
     "unexpectedExits ignores deliberate kills and stops, but reports a later crash of the restarted process",
-    eventsOf(
-      ["order-1", started(99)],
-      ["order-1", exited(null, "SIGKILL")],
-      ["order-2", started(20)],
-      ["order-2", exited(null, "SIGKILL", true)],
-      ["order-3", started(30)],
+    timelineEvents(
+      ["order-1", startedEvent(99)],
+      ["order-1", exitedEvent(null, "SIGKILL")],
+      ["order-2", startedEvent(20)],
+      ["order-2", exitedEvent(null, "SIGKILL", true)],
+      ["order-3", startedEvent(30)],
       ["order-3", { kind: "process-killed" }],
-      ["order-3", exited(null, "SIGKILL")],
-      ["order-1", started(11)],
-      ["order-1", exited(null, "SIGSEGV")],
+      ["order-3", exitedEvent(null, "SIGKILL")],
+      ["order-1", startedEvent(11)],
+      ["order-1", exitedEvent(null, "SIGSEGV")],
     ),
     ["order-1 (process 11) exited unexpectedly with SIGSEGV"],
   ],
   [
     "unexpectedExits ignores a process that exits in order to restart with a higher incarnation number",
-    eventsOf(["order-1", started(10)], ["order-1", { kind: "life-outlived" }], ["order-1", exited(1, null)]),
+    timelineEvents(
+      ["order-1", startedEvent(10)],
+      ["order-1", { kind: "life-outlived" }],
+      ["order-1", exitedEvent(1, null)],
+    ),
     [],
   ],
   [
     "unexpectedExits reports a process that its supervisor has given up restarting",
-    eventsOf(["catalog-1", { kind: "process-failed", message: "it exited five times" }]),
+    timelineEvents(["catalog-1", { kind: "process-failed", message: "it exited five times" }]),
     ["catalog-1 is not restarted any more: it exited five times"],
   ],
 ];
 
-for (const [name, events, found] of cases) {
+for (const [name, events, found] of unexpectedExitCases) {
   test(name, () => assert.deepEqual(unexpectedExits(events, new Set([99])), found));
 }
 
 test("Timeline.find resolves to the next matching event, or to undefined after its timeout", async () => {
   const timeline = new Timeline();
-  const [first, other, second] = eventsOf(
-    ["order-1", started(1)],
-    ["order-2", started(2)],
-    ["order-1", started(3)],
+  const [first, other, second] = timelineEvents(
+    ["order-1", startedEvent(1)],
+    ["order-2", startedEvent(2)],
+    ["order-1", startedEvent(3)],
   );
   assert(first && other && second);
   timeline.add(first);
@@ -63,5 +71,5 @@ test("Timeline.find resolves to the next matching event, or to undefined after i
   timeline.add(second);
   assert.equal(await next, second);
   assert.equal(await timeline.find(() => true, 0), undefined);
-  assert.deepEqual(timeline.of("order-1", "process-started"), [started(1), started(3)]);
+  assert.deepEqual(timeline.eventsOfKind("order-1", "process-started"), [startedEvent(1), startedEvent(3)]);
 });

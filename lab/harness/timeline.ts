@@ -8,24 +8,24 @@ import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 type Event = TimelineEvent["event"];
 type EventOf<Kind extends Event["kind"]> = Extract<Event, { readonly kind: Kind }>;
 
-const nextWithinMs = 60_000;
-const linesShown = 60;
+const nextEventTimeoutMs = 60_000;
+const describedEventCount = 60;
 /** These kinds of events are not recorded, because they occur many times a second under load. */
 const unrecordedKinds: readonly Event["kind"][] = ["entries-committed", "items-invalidated"];
 
 export class Timeline {
   readonly events: TimelineEvent[] = [];
   /** Notes on why events may be missing from this timeline, such as a closed connection. */
-  readonly #gaps: string[] = [];
+  readonly #gapNotes: string[] = [];
   readonly #listeners = new Set<(event: TimelineEvent) => void>();
 
   /** Record the events of the market in this data directory until its supervisor ends. */
   static watch(data: string): Timeline {
     const timeline = new Timeline();
-    const ended = (why: string): unknown => timeline.#gaps.push(`the connection was closed${why}`);
+    const ended = (why: string): unknown => timeline.#gapNotes.push(`the connection was closed${why}`);
     watchSupervisor(data, (reply) => {
       if (reply.kind === "event") timeline.add(reply.event);
-      else timeline.#gaps.push(`${reply.count} events were dropped`);
+      else timeline.#gapNotes.push(`${reply.count} events were dropped`);
     }).then(
       () => ended(""),
       (error: unknown) => ended(`: ${String(error)}`),
@@ -60,23 +60,26 @@ export class Timeline {
 
   /** Waits for the next event of this kind from the process `name`. Throws if none arrives within a minute. */
   async next<Kind extends Event["kind"]>(name: string, kind: Kind): Promise<EventOf<Kind>> {
-    const found = await this.find((one) => one.process === name && one.event.kind === kind, nextWithinMs);
+    const found = await this.find(
+      (one) => one.process === name && one.event.kind === kind,
+      nextEventTimeoutMs,
+    );
     if (found === undefined) throw new Error(`timed out waiting for ${kind} of ${name}`);
     return found.event as EventOf<Kind>;
   }
 
   /** All events of this kind from this process so far. */
-  of<Kind extends Event["kind"]>(name: string, kind: Kind): readonly EventOf<Kind>[] {
+  eventsOfKind<Kind extends Event["kind"]>(name: string, kind: Kind): readonly EventOf<Kind>[] {
     const found = this.events.filter(({ process, event }) => process === name && event.kind === kind);
     return found.map(({ event }) => event as EventOf<Kind>);
   }
 
   /** Formats the most recent events for a failure message, followed by notes on any events that were missed. */
   describe(): string {
-    const lines = this.events.slice(-linesShown).map(({ at, process, event }) => {
+    const lines = this.events.slice(-describedEventCount).map(({ at, process, event }) => {
       return `${new Date(at).toISOString()} ${process} ${JSON.stringify(event)}`;
     });
-    return ["the timeline:", ...lines, ...this.#gaps].join("\n  ");
+    return ["the timeline:", ...lines, ...this.#gapNotes].join("\n  ");
   }
 }
 

@@ -12,41 +12,41 @@ import { type ReplicaFiles, replicaFilesOf } from "../../src/processes/inspectio
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
 import { EventHistory } from "./event-history.ts";
-import type { Evidence, Request } from "./lesson.ts";
+import type { LessonEvidence, LessonRequest } from "./lesson.ts";
 
-function outcomeOf(reply: Reply | undefined): Request["outcome"] {
+function outcomeFromReply(reply: Reply | undefined): LessonRequest["outcome"] {
   if (reply?.kind === "placed") return { kind: "placed", order: reply.order.number };
   if (reply?.kind === "replayed") return { kind: "repeated" };
   const isSoldOut = reply?.kind === "refused" && reply.refusal.reason === "insufficient-stock";
   return { kind: isSoldOut ? "sold-out" : "refused" };
 }
 
-function requestOf(
+function toLessonRequest(
   at: number,
   { id, lines: [line], reference }: CommandOf<"place">,
   reply: Reply | undefined,
-): Request {
+): LessonRequest {
   const item = line === undefined ? "nothing" : referenceText(line.item);
   const quantity = line?.quantity ?? 0;
-  return { at, reference, id: JSON.stringify(id), item, quantity, outcome: outcomeOf(reply) };
+  return { at, reference, id: JSON.stringify(id), item, quantity, outcome: outcomeFromReply(reply) };
 }
 
 /**
  * Reads the order requests that name a lesson from a replica's log. Returns `undefined` if the log has been compacted,
  * because the requests' results can only be computed by replaying it from the start.
  */
-async function readRequests(
+async function readLessonRequests(
   files: ReplicaFiles,
   through: number,
   references: ReadonlySet<string | undefined>,
-): Promise<readonly Request[] | undefined> {
-  const requests: Request[] = [];
+): Promise<readonly LessonRequest[] | undefined> {
+  const requests: LessonRequest[] = [];
   let first: number | undefined;
   await replayLog(files, through, ({ index, committed, batch, replies }) => {
     first ??= index;
     for (const [i, command] of batch?.commands.entries() ?? []) {
       if (command.kind !== "place" || !references.has(command.reference)) continue;
-      if (committed) requests.push(requestOf(batch?.at ?? 0, command, replies?.[i]));
+      if (committed) requests.push(toLessonRequest(batch?.at ?? 0, command, replies?.[i]));
     }
     return first === 1 && committed;
   });
@@ -57,14 +57,14 @@ async function readRequests(
  * Collects a running market's status, events, and order requests with one of `references`. Throws `NotRunning`, or a
  * `CommandFailure` that says why the market cannot be examined.
  */
-export async function gatherEvidence(data: string, references: readonly string[]): Promise<Evidence> {
+export async function gatherEvidence(data: string, references: readonly string[]): Promise<LessonEvidence> {
   const cluster = await askStatus(data);
   const events = new EventHistory(readLoggedEvents(join(resolve(data), "logs")));
   const replicas = cluster.processes.flatMap(({ role, name, commitIndex }) => {
     return role === "order" && commitIndex !== undefined ? [{ name, commitIndex }] : [];
   });
   for (const { name, commitIndex } of replicas.sort((a, b) => b.commitIndex - a.commitIndex)) {
-    const requests = await readRequests(replicaFilesOf(data, name), commitIndex, new Set(references));
+    const requests = await readLessonRequests(replicaFilesOf(data, name), commitIndex, new Set(references));
     if (requests !== undefined) return { cluster, events, requests };
   }
   throw replicas.length === 0

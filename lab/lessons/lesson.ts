@@ -8,7 +8,7 @@ import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { EventHistory } from "./event-history.ts";
 
 /** An order request from the replicated log whose `reference` names a lesson. */
-export interface Request {
+export interface LessonRequest {
   /** When the leader logged the request, in Unix milliseconds by its clock. */
   readonly at: number;
   readonly reference: string | undefined;
@@ -24,18 +24,18 @@ export interface Request {
     | { readonly kind: "refused" };
 }
 
-export interface PlacedOrder extends Request {
-  readonly outcome: Extract<Request["outcome"], { readonly kind: "placed" }>;
+export interface PlacedOrder extends LessonRequest {
+  readonly outcome: Extract<LessonRequest["outcome"], { readonly kind: "placed" }>;
 }
 
-export interface Evidence {
+export interface LessonEvidence {
   readonly events: EventHistory;
   /** The requests in log order. */
-  readonly requests: readonly Request[];
+  readonly requests: readonly LessonRequest[];
   readonly cluster: ClusterStatus;
 }
 
-export interface Step {
+export interface LessonStep {
   /** Description of what happened; `undefined` if it has not happened yet. */
   readonly seen: string | undefined;
   /** The hint to print while the step has not happened. */
@@ -49,12 +49,12 @@ export interface Lesson {
   /** The lesson's page in docs/course. */
   readonly page: string;
   /** Returns the lesson's steps that must follow its first order, `order`, each marked as seen or missing. */
-  steps(order: PlacedOrder, evidence: Evidence): readonly Step[];
+  steps(order: PlacedOrder, evidence: LessonEvidence): readonly LessonStep[];
 }
 
-const stepBy =
-  (by: Step["by"]) =>
-  <Found>(found: Found | undefined, words: (found: Found) => string, missing: string): Step => {
+const stepBuilder =
+  (by: LessonStep["by"]) =>
+  <Found>(found: Found | undefined, words: (found: Found) => string, missing: string): LessonStep => {
     return { seen: found === undefined ? undefined : words(found), missing, by };
   };
 
@@ -62,19 +62,19 @@ const stepBy =
  * Builds a lesson step that the reader must perform. It counts as done if `found` is defined; otherwise the hint
  * `missing` is shown.
  */
-export const readerStep = stepBy("reader");
+export const readerStep = stepBuilder("reader");
 
 /** Builds a lesson step that the market performs by itself, such as electing a leader. */
-export const marketStep = stepBy("market");
+export const marketStep = stepBuilder("market");
 
 /** Returns the order requests logged after the event `happened`, or none if that event is `undefined`. */
 export function requestsAfter(
   happened: { readonly at: number } | undefined,
-  requests: readonly Request[],
-): readonly Request[] {
+  requests: readonly LessonRequest[],
+): readonly LessonRequest[] {
   return happened === undefined ? [] : requests.filter(({ at }) => at > happened.at);
 }
 
 /** Names of the order replicas. */
-export const replicasOf = ({ processes }: ClusterStatus): readonly string[] =>
+export const replicaNames = ({ processes }: ClusterStatus): readonly string[] =>
   processes.filter(({ role }) => role === "order").map(({ name }) => name);

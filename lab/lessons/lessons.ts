@@ -4,8 +4,8 @@
  */
 
 import { compareStates, replicaHashesOf } from "../../src/processes/replica/state-comparison.ts";
-import { entryRange } from "../../src/protocol/process-events.ts";
-import { type Lesson, marketStep, readerStep, replicasOf, requestsAfter } from "./lesson.ts";
+import { formatEntryRange } from "../../src/protocol/process-events.ts";
+import { type Lesson, marketStep, readerStep, replicaNames, requestsAfter } from "./lesson.ts";
 
 /**
  * Kills within this time count as simultaneous, as those of `kill all` are. With one command per replica, the first
@@ -17,15 +17,15 @@ const simultaneousKillMs = 1_000;
  * How far before a lesson's order to look for its 504. If the first attempt never reached the log, the order appears
  * there only at its retry, after the 504.
  */
-const retriedWithinMs = 10 * 60_000;
+const retryLookBackMs = 10 * 60_000;
 
 export const lessons: readonly Lesson[] = [
   {
     title: "Everything dies",
     page: "1-durable.md",
     steps: ({ at, outcome }, { events, cluster }) => {
-      const replicas = replicasOf(cluster);
-      const kills = events.after(at, "process-killed");
+      const replicas = replicaNames(cluster);
+      const kills = events.allAfter(at, "process-killed");
       const killed = kills.find((first) => {
         const atOnce = kills.filter((each) => each.at >= first.at && each.at < first.at + simultaneousKillMs);
         return replicas.every((name) => atOnce.some(({ process }) => process === name));
@@ -49,7 +49,7 @@ export const lessons: readonly Lesson[] = [
     title: "The same order, 21 times",
     page: "2-exactly-once.md",
     steps: ({ at, id }, { events, requests }) => {
-      const killed = events.leaderKilled(at);
+      const killed = events.nextLeaderKill(at);
       const again = requestsAfter(killed, requests).filter((each) => each.id === id);
       return [
         readerStep(
@@ -69,7 +69,7 @@ export const lessons: readonly Lesson[] = [
     title: "Ten seats, 31 buyers",
     page: "3-one-log.md",
     steps: ({ at, item }, { events, requests }) => {
-      const killed = events.leaderKilled(at);
+      const killed = events.nextLeaderKill(at);
       const requested = requests.filter((each) => each.item === item && each.outcome.kind !== "refused");
       const sold = requested.flatMap(({ outcome, quantity }) =>
         outcome.kind === "placed" ? [quantity] : [],
@@ -96,9 +96,11 @@ export const lessons: readonly Lesson[] = [
     page: "4-coherent.md",
     steps: ({ at }, { events, cluster }) => {
       const frontends = cluster.processes.filter(({ role }) => role === "frontend");
-      const paused = events.last(at, "process-paused", ({ process }) => process.startsWith("frontend-"));
+      const paused = events.lastBefore(at, "process-paused", ({ process }) =>
+        process.startsWith("frontend-"),
+      );
       const name = paused?.process;
-      const resumed = events.next(paused?.at, "process-resumed", ({ process }) => process === name);
+      const resumed = events.firstAfter(paused?.at, "process-resumed", ({ process }) => process === name);
       const slept = paused !== undefined && (resumed === undefined || resumed.at > at) ? paused : undefined;
       return [
         readerStep(
@@ -110,7 +112,7 @@ export const lessons: readonly Lesson[] = [
         ),
         readerStep(resumed, () => `${name} went on.`, `Let it go on: npm run bazaar -- resume ${name}`),
         marketStep(
-          events.next(resumed?.at, "lease-granted", ({ event }) => event.holder === name),
+          events.firstAfter(resumed?.at, "lease-granted", ({ event }) => event.holder === name),
           () => `${name} dropped its cache, and has a new lease: it shows nothing older than this order.`,
           `${name} has no new lease yet.`,
         ),
@@ -121,10 +123,10 @@ export const lessons: readonly Lesson[] = [
     title: "The leader dies",
     page: "5-available.md",
     steps: ({ at }, { events, requests }) => {
-      const killed = events.leaderKilled(at);
+      const killed = events.nextLeaderKill(at);
       const election = events.nextElection(killed?.at);
       const voters = events
-        .after(killed?.at, "vote-granted")
+        .allAfter(killed?.at, "vote-granted")
         .filter(({ event }) => event.term === election?.event.term)
         .map(({ process }) => process);
       return [
@@ -152,17 +154,21 @@ export const lessons: readonly Lesson[] = [
     page: "6-partitioned.md",
     steps: ({ at }, { events }) => {
       const election = events.electionBefore(at);
-      const cut = events.last(at, "link-cut", ({ at: cutAt, process, event: { peer } }) => {
+      const cut = events.lastBefore(at, "link-cut", ({ at: cutAt, process, event: { peer } }) => {
         const led = events.electionBefore(cutAt)?.process;
         return (led === process || led === peer) && peer.startsWith("order-") && led !== election?.process;
       });
       const old = cut && events.electionBefore(cut.at);
-      const healed = events.next(cut?.at, "links-healed", ({ process }) => process === old?.process);
+      const healed = events.firstAfter(cut?.at, "links-healed", ({ process }) => process === old?.process);
       const alone = healed !== undefined && healed.at < at ? undefined : old;
-      const follows = events.next(healed?.at, "state-changed", ({ process, event }) => {
+      const follows = events.firstAfter(healed?.at, "state-changed", ({ process, event }) => {
         return process === old?.process && event.state === "follower" && event.leader !== null;
       });
-      const dropped = events.next(healed?.at, "suffix-truncated", ({ process }) => process === old?.process);
+      const dropped = events.firstAfter(
+        healed?.at,
+        "suffix-truncated",
+        ({ process }) => process === old?.process,
+      );
       return [
         readerStep(
           alone,
@@ -174,7 +180,7 @@ export const lessons: readonly Lesson[] = [
         marketStep(
           follows,
           ({ process, event }) => {
-            const what = dropped ? `${entryRange(dropped.event)}, which it alone had` : "nothing";
+            const what = dropped ? `${formatEntryRange(dropped.event)}, which it alone had` : "nothing";
             return `${process} follows order-${event.leader} now, and dropped ${what}.`;
           },
           `${old?.process} does not follow the new leader yet.`,
@@ -186,7 +192,11 @@ export const lessons: readonly Lesson[] = [
     title: "No, and I do not know",
     page: "7-honest.md",
     steps: ({ at, id }, { events, requests }) => {
-      const unknown = events.next(at - retriedWithinMs, "orders-failed", ({ event }) => event.unknown > 0);
+      const unknown = events.firstAfter(
+        at - retryLookBackMs,
+        "orders-failed",
+        ({ event }) => event.unknown > 0,
+      );
       const again = requestsAfter(unknown, requests).find((each) => each.id === id);
       return [
         readerStep(
@@ -201,7 +211,7 @@ export const lessons: readonly Lesson[] = [
           "Heal the network, and send the order again with the same Idempotency-Key.",
         ),
         readerStep(
-          events.next(unknown?.at, "orders-failed", ({ event }) => event.unavailable > 0),
+          events.firstAfter(unknown?.at, "orders-failed", ({ event }) => event.unavailable > 0),
           () => "Another order got a 503: certainly not carried out.",
           "Leave the leader without a majority, then order: npm run bazaar -- kill followers --stay-down",
         ),
@@ -212,12 +222,12 @@ export const lessons: readonly Lesson[] = [
     title: "A disk is gone",
     page: "8-identical.md",
     steps: ({ at }, { events, cluster }) => {
-      const lost = events.next(at, "recovery-started", ({ event }) => event.what === "log");
+      const lost = events.firstAfter(at, "recovery-started", ({ event }) => event.what === "log");
       const name = lost?.process;
-      const recovered = events.next(lost?.at, "recovery-finished", ({ process, event }) => {
+      const recovered = events.firstAfter(lost?.at, "recovery-finished", ({ process, event }) => {
         return process === name && event.what === "log";
       });
-      const compared = compareStates(replicasOf(cluster), cluster.processes.flatMap(replicaHashesOf));
+      const compared = compareStates(replicaNames(cluster), cluster.processes.flatMap(replicaHashesOf));
       return [
         readerStep(
           lost,

@@ -1,49 +1,53 @@
 /** Computes how far a reader has come with a lesson. */
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import {
-  type Evidence,
   type Lesson,
+  type LessonEvidence,
+  type LessonRequest,
+  type LessonStep,
   marketStep,
   type PlacedOrder,
-  type Request,
   readerStep,
-  type Step,
 } from "./lesson.ts";
 
-export const isMissing = ({ seen }: Step): boolean => seen === undefined;
+export const isStepMissing = ({ seen }: LessonStep): boolean => seen === undefined;
 
-function seenCount(steps: readonly Step[]): number {
-  const missing = steps.findIndex(isMissing);
+function completedStepCount(steps: readonly LessonStep[]): number {
+  const missing = steps.findIndex(isStepMissing);
   return missing === -1 ? steps.length : missing;
 }
 
-const isPlaced = (request: Request): request is PlacedOrder => request.outcome.kind === "placed";
+const isPlacedOrder = (request: LessonRequest): request is PlacedOrder => request.outcome.kind === "placed";
 
 /**
  * Returns a lesson's steps up to and including the first missing one. Each placed order that names the lesson starts an
  * attempt; the attempt that got furthest is used, or the latest of several.
  */
-export function progressOf(lesson: Lesson, reference: string, evidence: Evidence): readonly Step[] {
+export function evaluateLessonSteps(
+  lesson: Lesson,
+  reference: string,
+  evidence: LessonEvidence,
+): readonly LessonStep[] {
   const requests = evidence.requests.filter((request) => request.reference === reference);
   const none =
     requests.length === 0
       ? `No order names this lesson: send the order from the lesson's page, with "reference": "${reference}".`
       : "Your order was refused, so the lesson cannot continue. Order an item that exists and is in stock.";
-  let best: readonly Step[] = [readerStep(undefined, () => "", none)];
-  for (const order of requests.filter(isPlaced)) {
+  let best: readonly LessonStep[] = [readerStep(undefined, () => "", none)];
+  for (const order of requests.filter(isPlacedOrder)) {
     const { outcome, quantity, item } = order;
     const placed = `Order ${outcome.order}, for ${quantity} ${item}, was carried out.`;
     const steps = [readerStep(order, () => placed, none), ...lesson.steps(order, { ...evidence, requests })];
-    if (seenCount(steps) >= seenCount(best)) best = steps;
+    if (completedStepCount(steps) >= completedStepCount(best)) best = steps;
   }
-  return best.slice(0, seenCount(best) + 1);
+  return best.slice(0, completedStepCount(best) + 1);
 }
 
 /**
  * Returns a lesson's final steps, which check that the reader has repaired all faults, because the next lesson uses the
  * same market.
  */
-export function repairSteps({ processes, links, leader }: ClusterStatus): readonly Step[] {
+export function repairSteps({ processes, links, leader }: ClusterStatus): readonly LessonStep[] {
   const states = new Set(processes.map(({ life }) => life));
   const subcommand = links
     ? "heal"

@@ -3,7 +3,7 @@
  * order. It has no timer of its own: simulated time passes only when the page asks for it.
  */
 import type { ClusterStatus } from "../../src/protocol/process.ts";
-import type { ShownEvent } from "../../src/ui/model/frames.ts";
+import type { FormattedEvent } from "../../src/ui/model/frames.ts";
 
 /** The processes of each simulated system; Bazaar and the course protocol have the same ones. */
 export const processNames = ["frontend-1", "catalog-1", "order-1", "order-2", "order-3"] as const;
@@ -13,12 +13,12 @@ export type ProcessName = (typeof processNames)[number];
  * `resume`, it means the replicas that are down or paused, if there are any, because a killed or paused leader is soon
  * replaced.
  */
-export type Target = ProcessName | "leader";
+export type ProcessTarget = ProcessName | "leader";
 
 export const itemNames = ["Lamp", "Rope", "Vase"] as const;
 export type ItemName = (typeof itemNames)[number];
 
-export const buyersMax = 10;
+export const maxAutomaticBuyers = 10;
 export const quantityMax = 9;
 
 export const storyTitles = {
@@ -36,8 +36,11 @@ export type Action =
   /** Sets the number of buyers who look up and buy by themselves. */
   | { readonly kind: "crowd"; readonly buyers: number }
   /** `wipe` kills a replica, erases its disk and starts it again. `isolate` cuts its links to all other processes. */
-  | { readonly kind: "kill" | "restart" | "pause" | "resume" | "wipe" | "isolate"; readonly target: Target }
-  | { readonly kind: "cut"; readonly a: Target; readonly b: Target }
+  | {
+      readonly kind: "kill" | "restart" | "pause" | "resume" | "wipe" | "isolate";
+      readonly target: ProcessTarget;
+    }
+  | { readonly kind: "cut"; readonly a: ProcessTarget; readonly b: ProcessTarget }
   /** `heal` repairs the links. `heal-all` also resumes and restarts the processes. */
   | { readonly kind: "heal" | "heal-all" }
   /** Begins the guided story's next step. While a story is in progress, all other actions are refused. */
@@ -58,11 +61,11 @@ export type Request =
   | { readonly kind: "next-message"; readonly skipsRoutine: boolean };
 
 export type Response =
-  | { readonly kind: "view"; readonly view: View }
+  | { readonly kind: "view"; readonly view: PlaygroundView }
   /** The request was not carried out, or a replay cannot go on. The message says why. */
   | { readonly kind: "refused"; readonly message: string };
 
-export interface View {
+export interface PlaygroundView {
   readonly seed: number;
   /** Simulated milliseconds since the run began. */
   readonly elapsedMs: number;
@@ -121,7 +124,7 @@ export interface SystemView {
   /** The most recent requests of the user and of the automatic buyers, oldest first. */
   readonly requests: readonly RequestView[];
   /** The newest events, oldest first. */
-  readonly events: readonly ShownEvent[];
+  readonly events: readonly FormattedEvent[];
   readonly verdict: VerdictView;
 }
 

@@ -1,38 +1,55 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type AuditedOrder, audit, type Evidence, type FeedChange, type Payment } from "./audit.ts";
+import {
+  type AuditEvidence,
+  type AuditedOrder,
+  auditRehearsal,
+  type FeedChange,
+  type Payment,
+} from "./audit.ts";
 
-const hall = (quantity: number, held = 0) => ({ id: 1, name: "Hall", quantity, held });
-const family = { id: 2, name: "Family", quantity: 0, held: 0, uses: [{ id: 1, name: "Hall", units: 4 }] };
+const hallItem = (quantity: number, held = 0) => ({ id: 1, name: "Hall", quantity, held });
+const familyBundle = {
+  id: 2,
+  name: "Family",
+  quantity: 0,
+  held: 0,
+  uses: [{ id: 1, name: "Hall", units: 4 }],
+};
 const order: AuditedOrder = {
   ...{ number: 7, status: "filled", customer: "ann", reference: "first", totalMinor: 90 },
   lines: [{ id: 2, name: "Family", quantity: 1 }],
 };
-const placed: FeedChange = {
+const orderPlacedChange: FeedChange = {
   kind: "order-placed",
   order: { number: 7, hold: "a" },
   stock: [{ id: 1, quantity: -4 }],
 };
-const refundDue: FeedChange = { kind: "refund-due", hold: { id: "b" } };
-const first: Payment = {
+const refundDueChange: FeedChange = { kind: "refund-due", hold: { id: "b" } };
+const firstPayment: Payment = {
   reference: "first",
   hold: "a",
   amountMinor: 90,
   conclusions: ["ordered", "ordered"],
 };
-const second: Payment = { reference: "second", hold: "a", amountMinor: 90, conclusions: ["refund"] };
-const late: Payment = { reference: "late", hold: "b", amountMinor: 90, conclusions: ["refund"] };
+const duplicatePayment: Payment = {
+  reference: "second",
+  hold: "a",
+  amountMinor: 90,
+  conclusions: ["refund"],
+};
+const latePayment: Payment = { reference: "late", hold: "b", amountMinor: 90, conclusions: ["refund"] };
 
-const sound: Evidence = {
-  before: [hall(10), family],
-  after: [hall(6), family],
+const consistentEvidence: AuditEvidence = {
+  before: [hallItem(10), familyBundle],
+  after: [hallItem(6), familyBundle],
   orders: [order],
-  changes: [placed, refundDue],
-  payments: [first, second, late],
+  changes: [orderPlacedChange, refundDueChange],
+  payments: [firstPayment, duplicatePayment, latePayment],
 };
 
 test("the rehearsal audit counts a sold bundle against its component's stock, and classifies each payment as ordered or refunded", () => {
-  assert.deepEqual(audit(sound), {
+  assert.deepEqual(auditRehearsal(consistentEvidence), {
     units: [{ item: "Hall", before: 10, restocked: 0, sold: 4, left: 6 }],
     payments: { received: 3, ordered: 1, retaken: 0, refundedTooLate: 1, refundedPaidTwice: 1 },
     problems: [],
@@ -41,13 +58,13 @@ test("the rehearsal audit counts a sold bundle against its component's stock, an
 
 test("the rehearsal audit adds restocked units to the balance, and does not count a cancelled order as sold", () => {
   const changes = [
-    ...sound.changes,
+    ...consistentEvidence.changes,
     { kind: "order-cancelled", stock: [{ id: 1, quantity: 4 }] },
     { kind: "item-restocked", stock: [{ id: 1, quantity: 5 }] },
   ];
-  const { units, problems } = audit({
-    ...sound,
-    after: [hall(15)],
+  const { units, problems } = auditRehearsal({
+    ...consistentEvidence,
+    after: [hallItem(15)],
     orders: [{ ...order, status: "cancelled" }],
     changes,
   });
@@ -55,30 +72,33 @@ test("the rehearsal audit adds restocked units to the balance, and does not coun
   assert.deepEqual(problems, []);
 });
 
-const discrepancies: readonly (readonly [Partial<Evidence>, string])[] = [
-  [{ after: [hall(5)] }, "Hall had 10 units, but orders have 4 and 5 are left"],
-  [{ after: [hall(6, 2)] }, "2 units of Hall are still held"],
+const discrepancies: readonly (readonly [Partial<AuditEvidence>, string])[] = [
+  [{ after: [hallItem(5)] }, "Hall had 10 units, but orders have 4 and 5 are left"],
+  [{ after: [hallItem(6, 2)] }, "2 units of Hall are still held"],
   [
-    { changes: [{ ...placed, stock: [] }, refundDue] },
+    { changes: [{ ...orderPlacedChange, stock: [] }, refundDueChange] },
     "by the feed 10 units of Hall are left, by the item 6",
   ],
-  [{ changes: [refundDue] }, "order 7 is in the feed 0 times"],
+  [{ changes: [refundDueChange] }, "order 7 is in the feed 0 times"],
   [{ orders: [] }, "order 7 is in the feed, but not in the list of orders"],
   [{ orders: [order, { ...order, number: 8 }] }, "ann has 2 orders"],
   [{ orders: [{ ...order, totalMinor: 91 }] }, "order 7 costs 91, but 90 was paid"],
-  [{ payments: [late] }, "order 7 has no payment"],
-  [{ payments: [first] }, "a refund is due for hold b, for which nobody paid"],
-  [{ changes: [placed] }, "the hold of late has 0 orders and 0 refunds"],
-  [{ changes: [placed, refundDue, refundDue] }, "the hold of late has 0 orders and 2 refunds"],
+  [{ payments: [latePayment] }, "order 7 has no payment"],
+  [{ payments: [firstPayment] }, "a refund is due for hold b, for which nobody paid"],
+  [{ changes: [orderPlacedChange] }, "the hold of late has 0 orders and 0 refunds"],
   [
-    { payments: [{ ...first, conclusions: ["ordered", "refund"] }, late] },
+    { changes: [orderPlacedChange, refundDueChange, refundDueChange] },
+    "the hold of late has 0 orders and 2 refunds",
+  ],
+  [
+    { payments: [{ ...firstPayment, conclusions: ["ordered", "refund"] }, latePayment] },
     'the shop was told "ordered", "refund" for first, but the market has "ordered"',
   ],
 ];
 
 for (const [difference, problem] of discrepancies) {
   test(`the rehearsal audit detects inconsistent evidence, and reports: ${problem}`, () => {
-    const { problems } = audit({ ...sound, ...difference });
+    const { problems } = auditRehearsal({ ...consistentEvidence, ...difference });
     assert(problems.includes(problem), problems.join("\n"));
   });
 }

@@ -23,18 +23,18 @@ export interface FeedChange {
   readonly hold?: { readonly id: string };
 }
 
-export type StockOf = Pick<Item, "id" | "name" | "quantity" | "held" | "ownQuantity" | "uses">;
+export type ItemStock = Pick<Item, "id" | "name" | "quantity" | "held" | "ownQuantity" | "uses">;
 export type AuditedOrder = Pick<Order, "number" | "status" | "customer" | "reference" | "totalMinor"> & {
   readonly lines: readonly { readonly id: number; readonly name: string; readonly quantity: number }[];
 };
 
-export interface Evidence {
+export interface AuditEvidence {
   /**
    * The stock of the sale's items and of their bundle components, before the sale. `after` has the same items
    * afterwards.
    */
-  readonly before: readonly StockOf[];
-  readonly after: readonly StockOf[];
+  readonly before: readonly ItemStock[];
+  readonly after: readonly ItemStock[];
   /** The orders that were placed during the rehearsal. */
   readonly orders: readonly AuditedOrder[];
   readonly changes: readonly FeedChange[];
@@ -64,12 +64,12 @@ export interface Audit {
   readonly problems: readonly string[];
 }
 
-const ownStock = ({ uses, ownQuantity, quantity }: StockOf): number | undefined =>
+const ownStock = ({ uses, ownQuantity, quantity }: ItemStock): number | undefined =>
   uses === undefined ? quantity : ownQuantity;
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
-function auditUnits({ before, after, orders, changes }: Evidence, problems: string[]): UnitAccount[] {
+function auditUnits({ before, after, orders, changes }: AuditEvidence, problems: string[]): UnitAccount[] {
   const lines = orders.filter(({ status }) => status === "filled").flatMap((order) => order.lines);
   const usesOf = new Map(before.map(({ id, uses = [] }) => [id, [{ id, units: 1 }, ...uses]]));
   const taken = lines.flatMap(({ id, quantity }) =>
@@ -98,7 +98,7 @@ function auditUnits({ before, after, orders, changes }: Evidence, problems: stri
   });
 }
 
-function auditOrders({ orders, changes, payments }: Evidence, problems: string[]): void {
+function auditOrders({ orders, changes, payments }: AuditEvidence, problems: string[]): void {
   const placed = Map.groupBy(
     changes.filter(({ kind }) => kind === "order-placed"),
     ({ order }) => order?.number,
@@ -120,7 +120,7 @@ function auditOrders({ orders, changes, payments }: Evidence, problems: string[]
     if (own.length > 1) problems.push(`${customer} has ${own.length} orders`);
 }
 
-function auditPayments({ orders, changes, payments }: Evidence, problems: string[]): Audit["payments"] {
+function auditPayments({ orders, changes, payments }: AuditEvidence, problems: string[]): Audit["payments"] {
   // Take each order's hold from the change feed, because the list of orders does not include it.
   const holdOf = new Map(
     changes.flatMap(({ order }) => (order?.hold === undefined ? [] : [[order.number, order.hold]])),
@@ -153,7 +153,7 @@ function auditPayments({ orders, changes, payments }: Evidence, problems: string
   return counts;
 }
 
-export function audit(evidence: Evidence): Audit {
+export function auditRehearsal(evidence: AuditEvidence): Audit {
   const problems: string[] = [];
   const units = auditUnits(evidence, problems);
   auditOrders(evidence, problems);

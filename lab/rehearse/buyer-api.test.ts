@@ -5,14 +5,14 @@ import type { AddressInfo, Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { servedConnectionsMax } from "../../src/processes/frontend/connections/client-connections.ts";
 import { BuyerApi } from "./buyer-api.ts";
-import { fileBudget } from "./own-limits.ts";
+import { computeFileBudget } from "./own-limits.ts";
 
 /**
  * Starts a fake front-end that answers each request with the index of its connection. Unless the path ends in "keep",
  * it closes the connection afterwards. On a reused connection, "drop" destroys it without a reply, and "refuse" gets
  * 503.
  */
-async function serve(t: TestContext, connectionsMax: number) {
+async function startFakeFrontend(t: TestContext, connectionsMax: number) {
   const sockets: Socket[] = [];
   const server = createServer(({ url = "", socket }, response) => {
     const isUsed = sockets.includes(socket);
@@ -43,7 +43,7 @@ async function serve(t: TestContext, connectionsMax: number) {
 }
 
 test("each simulated buyer reuses its own connection, and opens a new one if that is closed, lost or refused", async (t) => {
-  const { api, connectionsOf } = await serve(t, 100);
+  const { api, connectionsOf } = await startFakeFrontend(t, 100);
   assert.deepEqual(await connectionsOf("a", "b", "a close", "a", "b"), [0, 1, 0, 2, 1]);
   assert.equal(api.counts.repeated, 0);
   assert.deepEqual(await connectionsOf("a drop", "b refuse"), [3, 4]);
@@ -51,7 +51,7 @@ test("each simulated buyer reuses its own connection, and opens a new one if tha
 });
 
 test("at its connection limit, the rehearsal's pool closes the connection that has been idle longest", async (t) => {
-  const { api, connectionsOf } = await serve(t, 2);
+  const { api, connectionsOf } = await startFakeFrontend(t, 2);
   assert.deepEqual(await connectionsOf("a", "b", "a", "c", "a", "b"), [0, 1, 0, 2, 0, 3]);
   await Promise.all([..."defgh"].map((browser) => connectionsOf(browser)));
   assert.equal(api.connections.peak, 2);
@@ -60,8 +60,8 @@ test("at its connection limit, the rehearsal's pool closes the connection that h
 test("the rehearsal's budget of open files lets its buyers exceed each front-end's connection limit, while staying within `ulimit -n`", () => {
   for (const files of [4_096, 20_000, 1_048_576])
     for (const frontends of [1, 2, 8]) {
-      const { connections, copyFilesMax = files } = fileBudget({ buyers: 500_000, frontends }, files);
+      const { connections, copyFilesMax = files } = computeFileBudget({ buyers: 500_000, frontends }, files);
       assert(connections > servedConnectionsMax(copyFilesMax) && connections * frontends < files);
-      assert.equal(fileBudget({ buyers: 2_000, frontends }, files).copyFilesMax, undefined);
+      assert.equal(computeFileBudget({ buyers: 2_000, frontends }, files).copyFilesMax, undefined);
     }
 });

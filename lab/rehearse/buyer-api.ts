@@ -6,10 +6,10 @@ import { randomUUID } from "node:crypto";
 import { retryCause, waitBeforeRetryMs } from "../../src/client/retry.ts";
 import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
 import { ConnectionPool } from "./connection-pool.ts";
-import { type Sleep, sharedSleep } from "./shared-sleep.ts";
+import { createSharedSleep, type Sleep } from "./shared-sleep.ts";
 
 /** A POST request to the market. */
-export interface Call {
+export interface BuyerApiCall {
   /** The part of the path after `/api/-/`. */
   readonly path: string;
   readonly token: string;
@@ -42,11 +42,11 @@ export interface ConnectionCounts {
 }
 
 /** The most connections that the simulated shop's server keeps open to each front-end. */
-const shopConnections = 16;
+const shopServerConnectionCount = 16;
 /**
  * How long a rehearsal keeps retrying one request. It is generous, because a failover can take long on a slow machine.
  */
-export const deadlineMs = 120_000;
+export const requestDeadlineMs = 120_000;
 
 /** Builds the error that ends a rehearsal when the market under test gives no usable answer to a request. */
 export const rehearsalFailure = (why: string): CommandFailure =>
@@ -55,7 +55,7 @@ export const rehearsalFailure = (why: string): CommandFailure =>
 export const refusalFailure = (what: string, { reason, message }: Refusal): CommandFailure =>
   rehearsalFailure(`${what} was refused with ${reason}: ${message}`);
 
-function requestText({ path, token, body, isPoll }: Call): string {
+function formatHttpRequest({ path, token, body, isPoll }: BuyerApiCall): string {
   const json = JSON.stringify(body);
   const key = isPoll ? "" : `idempotency-key: ${randomUUID()}\r\n`;
   const head = `POST /api/-/${path} HTTP/1.1\r\nhost: bazaar\r\nauthorization: Bearer ${token}\r\n${key}`;
@@ -67,7 +67,7 @@ export class BuyerApi {
   readonly counts = { requests: 0, repeated: 0 };
   readonly #signal: AbortSignal;
   readonly #pools: readonly ConnectionPool[];
-  #refused = 0;
+  #refusedConnectionCount = 0;
 
   /**
    * `urls` are the addresses of the front-ends, and `connectionsMax` is the most connections to open to each. Aborting
@@ -76,7 +76,7 @@ export class BuyerApi {
   constructor(urls: readonly string[], connectionsMax: number, signal: AbortSignal) {
     this.#pools = urls.map((url) => new ConnectionPool(url, connectionsMax));
     this.#signal = signal;
-    this.sleep = sharedSleep(signal);
+    this.sleep = createSharedSleep(signal);
     signal.addEventListener("abort", () => {
       for (const pool of this.#pools) pool.close();
     });
@@ -86,17 +86,17 @@ export class BuyerApi {
     return {
       opened: this.#pools.reduce((sum, { counts }) => sum + counts.opened, 0),
       peak: Math.max(...this.#pools.map(({ counts }) => counts.peak)),
-      refused: this.#refused,
+      refused: this.#refusedConnectionCount,
     };
   }
 
   /**
    * Sends a request, retrying at the next front-end after each failure. Rejects if there is no final reply within
-   * `deadlineMs`.
+   * `requestDeadlineMs`.
    */
-  async call<Data>(call: Call): Promise<Reply<Data>> {
-    const client = call.browser ?? `shop ${this.counts.requests % shopConnections}`;
-    const text = requestText(call);
+  async call<Data>(call: BuyerApiCall): Promise<Reply<Data>> {
+    const client = call.browser ?? `shop ${this.counts.requests % shopServerConnectionCount}`;
+    const text = formatHttpRequest(call);
     const first = call.frontend ?? this.counts.requests;
     let firstFailureMs: number | undefined;
     this.counts.requests++;
@@ -106,11 +106,12 @@ export class BuyerApi {
       const outcome = await pool.send(client, text, call.isPoll === true);
       if (outcome.kind === "answered" && retryCause(outcome, true) === undefined)
         return JSON.parse(outcome.body) as Reply<Data>;
-      if (outcome.kind === "answered" && outcome.body.includes("Too many connections")) this.#refused++;
+      if (outcome.kind === "answered" && outcome.body.includes("Too many connections"))
+        this.#refusedConnectionCount++;
       firstFailureMs ??= performance.now();
-      if (performance.now() - firstFailureMs > deadlineMs) {
+      if (performance.now() - firstFailureMs > requestDeadlineMs) {
         const last = outcome.kind === "lost" ? outcome.cause.message : outcome.body;
-        throw rehearsalFailure(`POST /${call.path} had no answer in ${deadlineMs / 1_000} s: ${last}`);
+        throw rehearsalFailure(`POST /${call.path} had no answer in ${requestDeadlineMs / 1_000} s: ${last}`);
       }
       this.counts.repeated++;
       await this.sleep(waitBeforeRetryMs(outcome, attempts, Math.random));

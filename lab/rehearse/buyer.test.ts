@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Buyer, type BuyerContext } from "./buyer.ts";
-import type { Role } from "./roles.ts";
+import type { BuyerRole } from "./roles.ts";
 import { Tally } from "./tally.ts";
 
 test("simulated buyers ask to hold between one unit and `wantsMax`, and retry with fewer units if the stock is insufficient", async () => {
@@ -24,6 +24,7 @@ test("simulated buyers ask to hold between one unit and `wantsMax`, and retry wi
     leadMs: 0,
     wantsMax: 3,
   } as unknown as BuyerContext;
-  for (const number of [0, 1, 2]) await new Buyer(stage, { number, arrives: 0, taste: 0 } as Role).visit();
+  for (const number of [0, 1, 2])
+    await new Buyer(stage, { number, arrives: 0, taste: 0 } as BuyerRole).visit();
   assert.deepEqual([requested, available], [[1, 2, 3, 2], 0]);
 });

@@ -2,11 +2,11 @@
 
 import type { QueueState as Place } from "../../src/client/sale-types.ts";
 import type { Hold } from "../../src/client/types.ts";
-import { buyerToken } from "../harness/buyer-token.ts";
+import { createBuyerToken } from "../harness/buyer-token.ts";
 import { type BuyerApi, type Reply, refusalFailure } from "./buyer-api.ts";
-import type { Role } from "./roles.ts";
+import type { BuyerRole } from "./roles.ts";
 import type { Shop } from "./shop.ts";
-import type { BuyerRecord, Outcome, Tally } from "./tally.ts";
+import type { BuyerOutcome, BuyerRecord, Tally } from "./tally.ts";
 
 /** The sale's settings and the services that all simulated buyers share. */
 export interface BuyerContext {
@@ -34,7 +34,7 @@ export interface BuyerContext {
  * Hooks through which a greedy buyer tries to cheat the queue. If `onArrival` obtains a hold, the buyer skips the queue
  * and pays for that hold.
  */
-export interface Tricks {
+export interface GreedyTricks {
   onArrival(): Promise<Hold | undefined>;
   /** Replaces the buyer's sleep of `ms` between two polls of the queue. */
   wait(ms: number): Promise<void>;
@@ -44,21 +44,21 @@ export interface Tricks {
 const dayMs = 86_400_000;
 
 export class Buyer {
-  readonly role: Role;
-  readonly story: BuyerRecord;
+  readonly role: BuyerRole;
+  readonly buyerRecord: BuyerRecord;
   /** Maps each queue ticket that this buyer has received to whether it was issued before the sale opened. */
   readonly tickets = new Map<string, boolean>();
-  readonly #stage: BuyerContext;
+  readonly #context: BuyerContext;
   #token = "";
   #ticket: string | undefined;
-  #sinceMs = 0;
+  #waitingSinceMs = 0;
   #wasAdmitted = false;
-  #hasTried = false;
+  #hasTriedHold = false;
 
-  constructor(stage: BuyerContext, role: Role) {
-    this.#stage = stage;
+  constructor(stage: BuyerContext, role: BuyerRole) {
+    this.#context = stage;
     this.role = role;
-    this.story = {
+    this.buyerRecord = {
       customer: role.customer,
       kind: role.kind,
       outcome: "unfinished",
@@ -66,48 +66,48 @@ export class Buyer {
       rank: undefined,
       foundNothing: false,
     };
-    stage.tally.stories.push(this.story);
+    stage.tally.buyerRecords.push(this.buyerRecord);
   }
 
-  async visit(tricks?: Tricks): Promise<void> {
-    const { api, shop, key, tally, opensMs, leadMs } = this.#stage;
+  async visit(tricks?: GreedyTricks): Promise<void> {
+    const { api, shop, key, tally, opensMs, leadMs } = this.#context;
     const arrivesMs = opensMs + this.role.arrives * leadMs;
-    this.#sinceMs = Math.max(opensMs, arrivesMs);
+    this.#waitingSinceMs = Math.max(opensMs, arrivesMs);
     await api.sleep(arrivesMs - Date.now());
-    this.#token = buyerToken(key, this.role.customer, Date.now() + dayMs);
+    this.#token = createBuyerToken(key, this.role.customer, Date.now() + dayMs);
     const early = await tricks?.onArrival();
     // Use the first ticket, because later tickets have later places in the queue.
     [this.#ticket] = this.tickets.keys();
-    const result = early ?? (await this.#queue(tricks));
+    const result = early ?? (await this.#waitInQueue(tricks));
     if (typeof result === "string") {
       // Keep an outcome that is already set: a waiting-list offer may have been handled before the reply to joining the
       // list arrived.
-      if (this.story.outcome === "unfinished") this.story.outcome = result;
+      if (this.buyerRecord.outcome === "unfinished") this.buyerRecord.outcome = result;
     } else {
-      tally.held++;
-      if (tricks !== undefined) this.#stage.start(tricks.afterHold);
-      this.story.outcome = await shop.checkOut(result, this.role);
+      tally.holdCount++;
+      if (tricks !== undefined) this.#context.start(tricks.afterHold);
+      this.buyerRecord.outcome = await shop.checkOut(result, this.role);
     }
-    tally.finished++;
+    tally.finishedBuyerCount++;
   }
 
-  async #queue(tricks: Tricks | undefined): Promise<Hold | Outcome> {
-    const { api, tally, opensMs, leadMs } = this.#stage;
+  async #waitInQueue(tricks: GreedyTricks | undefined): Promise<Hold | BuyerOutcome> {
+    const { api, tally, opensMs, leadMs } = this.#context;
     const leavesMs = opensMs + (this.role.leaves ?? Number.POSITIVE_INFINITY) * leadMs;
     for (let dueMs = Date.now(); ; ) {
-      const place = await this.place(this.#ticket);
-      tally.polls.record(Math.max(0, Date.now() - dueMs) * 1e6);
+      const place = await this.pollQueue(this.#ticket);
+      tally.pollLatencies.record(Math.max(0, Date.now() - dueMs) * 1e6);
       this.#ticket = place.ticket;
-      this.story.rank = place.rank;
-      tally.available = place.available;
-      if (place.status === "missed") tally.missed++;
+      this.buyerRecord.rank = place.rank;
+      tally.availableUnits = place.available;
+      if (place.status === "missed") tally.missedAdmissionCount++;
       const isOver = place.status === "sold-out";
       const result = isOver
-        ? await this.#soldOut()
-        : place.status === "admitted" && (await this.#admitted(place));
+        ? await this.#handleSoldOut()
+        : place.status === "admitted" && (await this.#handleAdmission(place));
       if (result) return result;
       dueMs = Date.now() + 1_000 * place.retryIn;
-      tally.longestPause = Math.max(tally.longestPause, place.retryIn);
+      tally.longestPollPauseSeconds = Math.max(tally.longestPollPauseSeconds, place.retryIn);
       if (dueMs > leavesMs) return "left-waiting";
       await (tricks === undefined ? api.sleep(1_000 * place.retryIn) : tricks.wait(1_000 * place.retryIn));
     }
@@ -117,26 +117,27 @@ export class Buyer {
    * Tries to hold units after the buyer was admitted. Resolves to the hold, to a final outcome, or to `undefined` if
    * the buyer should stay in the queue.
    */
-  async #admitted({ ticket, rank = -1, available }: Place): Promise<Hold | Outcome | undefined> {
-    const { tally, items } = this.#stage;
+  async #handleAdmission({ ticket, rank = -1, available }: Place): Promise<Hold | BuyerOutcome | undefined> {
+    const { tally, items } = this.#context;
     const { customer, kind, taste } = this.role;
-    if (!this.#wasAdmitted) tally.untilAdmitted.record(Math.max(0, Date.now() - this.#sinceMs) * 1e6);
+    if (!this.#wasAdmitted)
+      tally.waitsUntilAdmitted.record(Math.max(0, Date.now() - this.#waitingSinceMs) * 1e6);
     this.#wasAdmitted = true;
     tally.admittedRank = Math.max(tally.admittedRank, rank);
     tally.admittedTicket = { customer, ticket };
     if (kind === "leaving") return "left-admitted";
-    if (this.#hasTried && available === 0) return undefined;
-    this.#hasTried = true;
+    if (this.#hasTriedHold && available === 0) return undefined;
+    this.#hasTriedHold = true;
     let isOnlyRefused = true;
     for (let tried = 0; tried < items.length; tried++) {
-      const reply = await this.#holdWanted(ticket, Math.floor(taste * items.length) + tried);
+      const reply = await this.#holdWantedUnits(ticket, Math.floor(taste * items.length) + tried);
       if (reply.error === undefined) return reply.data;
       // The admission has just expired. Go back to polling the queue, which will report that.
       if (reply.error.reason === "not-admitted") return undefined;
       if (reply.error.reason === "insufficient-stock") isOnlyRefused = false;
     }
     if (isOnlyRefused) return "refused";
-    this.story.foundNothing = true;
+    this.buyerRecord.foundNothing = true;
     return undefined;
   }
 
@@ -144,14 +145,14 @@ export class Buyer {
    * Requests a hold for the number of units that this buyer wants, and retries with one unit fewer for as long as some
    * are available.
    */
-  async #holdWanted(ticket: string, choice: number): Promise<Reply<Hold>> {
-    const { tally, wantsMax } = this.#stage;
+  async #holdWantedUnits(ticket: string, choice: number): Promise<Reply<Hold>> {
+    const { tally, wantsMax } = this.#context;
     for (let quantity = 1 + (this.role.number % wantsMax); ; quantity--) {
       const startMs = performance.now();
-      const reply = await this.hold(ticket, choice, quantity);
-      tally.holds.record((performance.now() - startMs) * 1e6);
+      const reply = await this.requestHold(ticket, choice, quantity);
+      tally.holdLatencies.record((performance.now() - startMs) * 1e6);
       if (reply.error === undefined) return reply;
-      tally.refused(reply.error.reason);
+      tally.recordRefusal(reply.error.reason);
       if (quantity === 1 || !reply.error.available) return reply;
     }
   }
@@ -160,32 +161,32 @@ export class Buyer {
    * Called when the queue reports that the sale is sold out: the buyer gives up or joins the waiting list. Resolves to
    * `undefined`, to keep queueing, if units have come back meanwhile.
    */
-  async #soldOut(): Promise<Outcome | undefined> {
-    const { api, shop, key, tally, items, holdSeconds, start } = this.#stage;
+  async #handleSoldOut(): Promise<BuyerOutcome | undefined> {
+    const { api, shop, key, tally, items, holdSeconds, start } = this.#context;
     const { customer, kind, taste, joinsWaitingList } = this.role;
     if (kind === "leaving") return "left-waiting";
-    tally.untilSoldOut.record(Math.max(0, Date.now() - this.#sinceMs) * 1e6);
+    tally.waitsUntilSoldOut.record(Math.max(0, Date.now() - this.#waitingSinceMs) * 1e6);
     if (!joinsWaitingList) return "sold-out";
     const item = items[Math.floor(taste * items.length)] as string;
     const take = (offer: Hold): void =>
       start(async () => {
-        tally.offers++;
-        this.story.outcome = await shop.checkOut(offer, this.role);
+        tally.offerCount++;
+        this.buyerRecord.outcome = await shop.checkOut(offer, this.role);
       });
     shop.awaitedOffers.set(customer, { item, take });
     const body = { name: item, customer, expiresIn: holdSeconds };
     const { error } = await api.call({ path: "waiting-list", token: key, body });
     if (error === undefined) {
-      tally.joined++;
+      tally.waitingListJoinCount++;
       return "waiting-list";
     }
     shop.awaitedOffers.delete(customer);
-    tally.refused(error.reason);
+    tally.recordRefusal(error.reason);
     return error.reason === "item-available" ? undefined : "sold-out";
   }
 
-  ask(ticket: string | undefined, frontend = this.role.number): Promise<Reply<Place>> {
-    const { api, sale } = this.#stage;
+  sendQueueRequest(ticket: string | undefined, frontend = this.role.number): Promise<Reply<Place>> {
+    const { api, sale } = this.#context;
     const body = { customer: this.role.customer, ticket };
     return api.call<Place>({
       path: `sales/${sale}/queue`,
@@ -198,21 +199,21 @@ export class Buyer {
   }
 
   /** Polls the queue with the buyer's ticket, or requests a new ticket. Records the ticket and its rank. */
-  async place(own: string | undefined, frontend?: number): Promise<Place> {
-    const reply = await this.ask(own, frontend);
+  async pollQueue(own: string | undefined, frontend?: number): Promise<Place> {
+    const reply = await this.sendQueueRequest(own, frontend);
     if (reply.error !== undefined) throw refusalFailure("a buyer in the queue", reply.error);
     const { ticket, rank, opensIn } = reply.data;
     const isEarly = this.tickets.get(ticket) ?? opensIn !== undefined;
     this.tickets.set(ticket, isEarly);
-    const { ranks } = this.story;
+    const { ranks } = this.buyerRecord;
     if (rank !== undefined && !ranks.some((told) => told.rank === rank && told.isEarly === isEarly))
       ranks.push({ customer: this.role.customer, rank, isEarly });
     return reply.data;
   }
 
   /** Requests a hold. `choice` is the item's index, modulo the number of items. */
-  hold(ticket: string | undefined, choice = 0, quantity = 1): Promise<Reply<Hold>> {
-    const { api, key, items, holdSeconds, hasBuyerTokens } = this.#stage;
+  requestHold(ticket: string | undefined, choice = 0, quantity = 1): Promise<Reply<Hold>> {
+    const { api, key, items, holdSeconds, hasBuyerTokens } = this.#context;
     const name = items[choice % items.length];
     const body = { name, quantity, customer: this.role.customer, expiresIn: holdSeconds, ticket };
     const sender = hasBuyerTokens

@@ -5,7 +5,7 @@
  */
 import { connect, type Socket } from "node:net";
 import { type AttemptOutcome, answered } from "../../src/client/transport.ts";
-import { replySplitter } from "../harness/reply-splitter.ts";
+import { createReplySplitter } from "../harness/reply-splitter.ts";
 
 interface PendingRequest {
   readonly client: string;
@@ -41,12 +41,12 @@ export class ConnectionPool {
   readonly counts = { opened: 0, peak: 0 };
   readonly #url: URL;
   readonly #connectionsMax: number;
-  readonly #open = new Set<Connection>();
+  readonly #openConnections = new Set<Connection>();
   /**
    * The idle connections, keyed by client. The first has been idle longest, and is closed if another client needs its
    * file descriptor.
    */
-  readonly #idle = new Map<string, Connection>();
+  readonly #idleByClient = new Map<string, Connection>();
   /**
    * Requests that wait to be sent, oldest first, with polls kept apart from the others. Each buyer has at most a few
    * here.
@@ -76,49 +76,50 @@ export class ConnectionPool {
       for (const { done } of backlog) done(outcome);
       backlog.clear();
     }
-    for (const { socket } of this.#open) socket.destroy();
+    for (const { socket } of this.#openConnections) socket.destroy();
   }
 
   #sendNext(): void {
     const { polls, others } = this.#backlog;
     const pollsMax = Math.min(inFlightMax, this.#connectionsMax / 8);
     const [backlog, most] = others.size > 0 ? [others, 2 * pollsMax] : [polls, pollsMax];
-    if (this.#open.size - this.#idle.size >= most) return;
+    if (this.#openConnections.size - this.#idleByClient.size >= most) return;
     const [pending] = backlog;
     if (pending === undefined) return;
     backlog.delete(pending);
-    const connection = this.#idle.get(pending.client) ?? this.#connect(pending.client);
-    this.#idle.delete(pending.client);
+    const connection = this.#idleByClient.get(pending.client) ?? this.#connect(pending.client);
+    this.#idleByClient.delete(pending.client);
     connection.pending = pending;
     connection.socket.setTimeout(replyTimeoutMs).write(pending.text);
   }
 
-  #drop(client: string, connection: Connection): void {
+  #closeConnection(client: string, connection: Connection): void {
     connection.socket.destroy();
-    this.#open.delete(connection);
-    if (this.#idle.get(client) === connection) this.#idle.delete(client);
+    this.#openConnections.delete(connection);
+    if (this.#idleByClient.get(client) === connection) this.#idleByClient.delete(client);
   }
 
   #connect(client: string): Connection {
-    const [oldest] = this.#open.size >= this.#connectionsMax ? this.#idle : [];
-    if (oldest !== undefined) this.#drop(...oldest);
+    const [oldest] = this.#openConnections.size >= this.#connectionsMax ? this.#idleByClient : [];
+    if (oldest !== undefined) this.#closeConnection(...oldest);
     const socket = connect({ host: this.#url.hostname, port: Number(this.#url.port) });
     const connection: Connection = { socket, pending: undefined };
     this.counts.opened++;
-    this.counts.peak = Math.max(this.counts.peak, this.#open.add(connection).size);
-    const split = replySplitter(({ status, body, header }) => {
+    this.counts.peak = Math.max(this.counts.peak, this.#openConnections.add(connection).size);
+    const split = createReplySplitter(({ status, body, header }) => {
       connection.pending?.done(answered(status, body, status === 200 ? () => undefined : header));
       connection.pending = undefined;
       socket.setTimeout(0);
-      if (header("connection") === "close" || this.#idle.has(client)) this.#drop(client, connection);
-      else this.#idle.set(client, connection);
+      if (header("connection") === "close" || this.#idleByClient.has(client))
+        this.#closeConnection(client, connection);
+      else this.#idleByClient.set(client, connection);
       this.#sendNext();
     });
     const ended = (): void => {
       connection.pending?.done(
         lostOutcome(socket.errored ?? new Error("the front-end closed the connection")),
       );
-      this.#drop(client, connection);
+      this.#closeConnection(client, connection);
       this.#sendNext();
     };
     socket.on("data", (chunk: Buffer) => split(chunk.toString("latin1")));

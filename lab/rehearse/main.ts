@@ -8,25 +8,25 @@ import { ClientFailure } from "../../src/client/failure.ts";
 import type { SaleState } from "../../src/client/sale-types.ts";
 import type { Order } from "../../src/client/types.ts";
 import { seededRandom } from "../../src/lib/random.ts";
-import { greatestLimit } from "../../src/market/items/greatest-limit.ts";
+import { highestPurchaseLimit } from "../../src/market/items/highest-purchase-limit.ts";
 import { openFilesMax } from "../../src/processes/supervisor/children/open-files.ts";
 import type { Market } from "../harness/market.ts";
 import { formatCount } from "../shopper/report-text.ts";
-import { audit } from "./audit.ts";
-import { BuyerApi, deadlineMs, rehearsalFailure } from "./buyer-api.ts";
-import { startCopy } from "./market-copy.ts";
-import { addShopKey, stockOf } from "./operator.ts";
+import { auditRehearsal } from "./audit.ts";
+import { BuyerApi, rehearsalFailure, requestDeadlineMs } from "./buyer-api.ts";
+import { startMarketCopy } from "./market-copy.ts";
+import { addShopKey, fetchItemsWithComponents } from "./operator.ts";
 import { type RehearsalOptions, wantedUnitsMax } from "./options.ts";
-import { type FileBudget, fileBudget, watchSaturation } from "./own-limits.ts";
-import { Play } from "./play.ts";
-import { type RehearsalReport, reportOf } from "./report.ts";
+import { computeFileBudget, type FileBudget, watchSaturation } from "./own-limits.ts";
+import { SaleRehearsal } from "./play.ts";
+import { buildRehearsalReport, type RehearsalReport } from "./report.ts";
 import { drawRole } from "./roles.ts";
-import { roomCost } from "./room-cost.ts";
+import { measureWaitingRoomLogCost } from "./room-cost.ts";
 import { createSale, prepareGoods } from "./set-up-sale.ts";
 import { Shop } from "./shop.ts";
 
 /** Lists the orders after the given one, oldest first. */
-async function ordersAfter(client: BazaarClient, number: number): Promise<Order[]> {
+async function fetchOrdersAfter(client: BazaarClient, number: number): Promise<Order[]> {
   const orders: Order[] = [];
   for await (const order of client.eachOrder()) {
     if (order.number <= number) break;
@@ -35,14 +35,14 @@ async function ordersAfter(client: BazaarClient, number: number): Promise<Order[
   return orders.reverse();
 }
 
-async function saleNamed(client: BazaarClient, name: string): Promise<SaleState> {
+async function fetchSale(client: BazaarClient, name: string): Promise<SaleState> {
   const result = await client.sale(name);
   if (result.kind === "missing") throw rehearsalFailure("its sale is gone");
   return result.sale;
 }
 
 /** Runs the rehearsal on `market`, a running copy of the user's market. Aborting `ended` closes all connections. */
-async function rehearseOn(
+async function rehearseOnCopy(
   market: Market,
   token: string,
   budget: FileBudget,
@@ -52,7 +52,7 @@ async function rehearseOn(
 ): Promise<RehearsalReport> {
   const connect = (secret: string): BazaarClient => {
     ended.throwIfAborted();
-    const opened = new BazaarClient({ url: market.url, token: secret, deadlineMs });
+    const opened = new BazaarClient({ url: market.url, token: secret, deadlineMs: requestDeadlineMs });
     ended.addEventListener("abort", () => opened.close());
     return opened;
   };
@@ -66,16 +66,16 @@ async function rehearseOn(
     drawRole(number, options.shares, random),
   );
   const { commitIndex = 0 } = await market.process(await market.leader());
-  const before = await stockOf(client, goods.names);
+  const before = await fetchItemsWithComponents(client, goods.names);
   const shop = new Shop(connect(key), api.sleep, client.position);
   const created = await createSale(client, goods, options);
-  const units = (await saleNamed(client, created.name)).available;
+  const units = (await fetchSale(client, created.name)).available;
   say(
     `${formatCount(options.buyers, "buyer")} for ${formatCount(units, "unit")}; the sale opens at ${created.opensAt}`,
   );
-  const readOrders = (): Promise<Order[]> => ordersAfter(client, lastOrder);
-  const limit = created.unitsPerBuyer ?? greatestLimit(before) ?? 1;
-  const play = new Play({
+  const readOrders = (): Promise<Order[]> => fetchOrdersAfter(client, lastOrder);
+  const limit = created.unitsPerBuyer ?? highestPurchaseLimit(before) ?? 1;
+  const play = new SaleRehearsal({
     wantsMax: options.wantsMax ?? Math.min(limit, wantedUnitsMax),
     market,
     client,
@@ -94,23 +94,23 @@ async function rehearseOn(
   const played = await play.run();
   const ownLimits = { saturatedSeconds: saturatedSeconds(), copyFilesMax: budget.copyFilesMax ?? null };
   say("comparing orders, feed and replicas");
-  const after = await stockOf(client, goods.names);
+  const after = await fetchItemsWithComponents(client, goods.names);
   const orders = await readOrders();
   await shop.readFeed();
-  return reportOf({
+  return buildRehearsalReport({
     options,
     items: goods.names,
     units,
-    sale: await saleNamed(client, created.name),
+    sale: await fetchSale(client, created.name),
     seedHash: created.seedHash,
     played,
     orders,
-    audit: audit({ before, after, orders, changes: shop.changes, payments: shop.payments }),
+    audit: auditRehearsal({ before, after, orders, changes: shop.changes, payments: shop.payments }),
     requests: api.counts,
     connections: api.connections,
     ownLimits,
-    cost: await roomCost(market, commitIndex),
-    marketProblems: [await market.differences(), ...(await market.unexpectedEnds())].filter(
+    cost: await measureWaitingRoomLogCost(market, commitIndex),
+    marketProblems: [await market.findReplicaDifferences(), ...(await market.findUnexpectedExits())].filter(
       (text) => text !== "",
     ),
   });
@@ -129,11 +129,11 @@ export async function rehearse(
   const token = randomBytes(24).toString("base64url");
   const { source } = options;
   say("data" in source ? `copying the market in ${source.data}` : `starting the market ${source.market}`);
-  const budget = fileBudget(options, openFilesMax());
-  const market = await startCopy(options, token, budget.copyFilesMax, signal);
+  const budget = computeFileBudget(options, openFilesMax());
+  const market = await startMarketCopy(options, token, budget.copyFilesMax, signal);
   const ended = new AbortController();
   try {
-    return await rehearseOn(market, token, budget, options, say, AbortSignal.any([signal, ended.signal]));
+    return await rehearseOnCopy(market, token, budget, options, say, AbortSignal.any([signal, ended.signal]));
   } catch (error) {
     throw error instanceof ClientFailure ? rehearsalFailure(error.message) : error;
   } finally {

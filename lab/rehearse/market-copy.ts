@@ -12,11 +12,11 @@ import { replicasOf } from "../../src/processes/supervisor/data-directory/cluste
 import { orderName, readClusterFile } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { openReadOnlyView } from "../../src/storage/sqlite/read-only-view.ts";
 import { Market } from "../harness/market.ts";
-import { entry, exitOf, ownEnvironment } from "../harness/processes.ts";
+import { bazaarScriptPath, environmentWithoutBazaarSettings, waitForExit } from "../harness/processes.ts";
 import type { RehearsalOptions } from "./options.ts";
 
 /** The log position of the replica's database in `directory`, or -1 if there is no database that can be backed up. */
-function positionOf(directory: string): number {
+function databasePosition(directory: string): number {
   try {
     const view = openReadOnlyView(directory);
     view?.close();
@@ -44,15 +44,20 @@ async function backupFlags(data: string): Promise<readonly string[]> {
   } catch (error) {
     if (!(error instanceof NotRunning) || cluster.kind !== "valid") throw error;
     const names = replicasOf(cluster.file).map(({ id }) => orderName(id));
-    const [furthest = ""] = names.sort((a, b) => positionOf(resolve(data, b)) - positionOf(resolve(data, a)));
+    const [furthest = ""] = names.sort(
+      (a, b) => databasePosition(resolve(data, b)) - databasePosition(resolve(data, a)),
+    );
     return ["--from", furthest];
   }
 }
 
 /** Runs a `bazaar` subcommand without a timeout, since copying a large market can take long. Throws if it fails. */
-async function run(words: readonly string[], signal: AbortSignal): Promise<void> {
-  const { code, stderr } = await exitOf(
-    spawn(process.execPath, [entry, ...words], { signal, env: ownEnvironment() }),
+async function runCopySubcommand(words: readonly string[], signal: AbortSignal): Promise<void> {
+  const { code, stderr } = await waitForExit(
+    spawn(process.execPath, [bazaarScriptPath, ...words], {
+      signal,
+      env: environmentWithoutBazaarSettings(),
+    }),
   );
   if (code === 0) return;
   const why = stderr.replace(/^bazaar: /, "").trim();
@@ -62,7 +67,7 @@ async function run(words: readonly string[], signal: AbortSignal): Promise<void>
 /**
  * Starts the temporary market for a rehearsal. `token` becomes its `BAZAAR_TOKEN`, and so the operator's credential.
  */
-export async function startCopy(
+export async function startMarketCopy(
   options: RehearsalOptions,
   token: string,
   openFilesMax: number | undefined,
@@ -82,8 +87,8 @@ export async function startCopy(
   const flags = await backupFlags(source.data);
   const prepare = async (data: string): Promise<void> => {
     const file = `${data}.backup`;
-    await run(["backup", file, "--data", source.data, ...flags], signal);
-    await run(["restore", file, "--data", data, "--orders", `${orders}`], signal);
+    await runCopySubcommand(["backup", file, "--data", source.data, ...flags], signal);
+    await runCopySubcommand(["restore", file, "--data", data, "--orders", `${orders}`], signal);
     rmSync(file);
   };
   return await Market.start({ ...shape, words, prepare });

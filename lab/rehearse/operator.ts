@@ -9,18 +9,21 @@ import { present } from "../../src/lib/assert.ts";
 import { usageFailure } from "../../src/lib/command-line/command-failure.ts";
 import { refusalFailure } from "./buyer-api.ts";
 
-export async function itemNamed(client: BazaarClient, name: string | number): Promise<Item> {
+export async function fetchItem(client: BazaarClient, name: string | number): Promise<Item> {
   const result = await client.item(name);
   if (result.kind === "found") return result.item;
   throw usageFailure(`The market has no item ${JSON.stringify(name)}.`, "`bazaar export items` lists them.");
 }
 
 /** Fetches the items with these names, followed by the components of any that are bundles. */
-export async function stockOf(client: BazaarClient, names: readonly string[]): Promise<Item[]> {
-  const items = await Promise.all(names.map((name) => itemNamed(client, name)));
+export async function fetchItemsWithComponents(
+  client: BazaarClient,
+  names: readonly string[],
+): Promise<Item[]> {
+  const items = await Promise.all(names.map((name) => fetchItem(client, name)));
   const used = new Set(items.flatMap(({ uses = [] }) => uses.map(({ id }) => id)));
   for (const { id } of items) used.delete(id);
-  return [...items, ...(await Promise.all([...used].map((id) => itemNamed(client, id))))];
+  return [...items, ...(await Promise.all([...used].map((id) => fetchItem(client, id))))];
 }
 
 /** Creates an API key for the simulated shop's server, and returns its secret. */

@@ -1,7 +1,7 @@
 /** Options of `bazaar rehearse`: a plain object that the command line and tests fill. */
 
 /** The fraction of simulated buyers, from 0 to 1, that behaves in each way. */
-export interface Shares {
+export interface BuyerShares {
   readonly greedy: number;
   readonly leave: number;
   /** The share that pays late, among the buyers who hold a unit. */
@@ -27,7 +27,7 @@ export interface RehearsalOptions {
   /** The stock to give each item. By default, items keep their stock. */
   readonly units: number | undefined;
   readonly buyers: number;
-  readonly shares: Shares;
+  readonly shares: BuyerShares;
   /**
    * How long an admitted buyer has to take a hold. The default is that of the market's sale, or else computed from the
    * number of buyers.
@@ -61,11 +61,11 @@ export interface RehearsalOptions {
  * The default duration of an admission, for this many buyers. Buyers far from the front of the queue poll four times in
  * that period, so it is chosen to keep them at about 3,300 polls a second in total.
  */
-export const admissionSecondsFor = (buyers: number): number =>
+export const defaultAdmissionSeconds = (buyers: number): number =>
   Math.min(120, Math.max(10, Math.ceil((4 * buyers) / 3_300)));
 
 /** By default, a simulated buyer asks for at most this many units, even if the purchase limits allow more. */
 export const wantedUnitsMax = 10;
 
 /** The time from the sale's creation to its opening, in which most buyers arrive. */
-export const leadSecondsFor = (buyers: number): number => 3 + buyers / 1_000;
+export const secondsBeforeOpening = (buyers: number): number => 3 + buyers / 1_000;

@@ -8,14 +8,14 @@ import type { RehearsalOptions } from "./options.ts";
 /** File descriptors for everything but the buyers' connections. */
 const reservedFiles = 256;
 /** The minimum limit on open files with which a market can run. */
-const copyFilesMin = 320;
+const minMarketOpenFiles = 320;
 /**
  * How many connections the simulated buyers may open beyond a front-end's limit, so that the rehearsal can actually hit
  * that limit.
  */
 const extraConnections = httpLimits.connectionsRefusedAtOnce;
 /** A second counts as saturated if the event loop was busy for more than this share of it. */
-const saturatedShare = 0.9;
+const saturationThreshold = 0.9;
 
 export interface FileBudget {
   /** How many connections the buyers may have to each front-end. */
@@ -30,14 +30,14 @@ export interface FileBudget {
 /**
  * Divides this process's file descriptors among the front-ends. `filesMax` is its limit on open files, if it has one.
  */
-export function fileBudget(
+export function computeFileBudget(
   { buyers, frontends }: Pick<RehearsalOptions, "buyers" | "frontends">,
   filesMax = Number.POSITIVE_INFINITY,
 ): FileBudget {
   const most = httpLimits.connections + extraConnections;
   const connections = Math.min(most, Math.max(8, Math.floor((filesMax - reservedFiles) / frontends)));
   const isShort = connections < Math.min(most, buyers / frontends);
-  const lowered = Math.min(filesMax, Math.max(copyFilesMin, connections + httpLimits.reservedFiles));
+  const lowered = Math.min(filesMax, Math.max(minMarketOpenFiles, connections + httpLimits.reservedFiles));
   return { connections, copyFilesMax: isShort ? lowered : undefined };
 }
 
@@ -50,7 +50,7 @@ export function watchSaturation(ended: AbortSignal): () => number {
   let last = performance.eventLoopUtilization();
   const timer = setInterval(() => {
     const { utilization, active, idle } = performance.eventLoopUtilization(last);
-    if (utilization > saturatedShare) saturatedMs += active + idle;
+    if (utilization > saturationThreshold) saturatedMs += active + idle;
     last = performance.eventLoopUtilization();
   }, 1_000).unref();
   ended.addEventListener("abort", () => clearInterval(timer));

@@ -8,13 +8,13 @@ import type { Market } from "../harness/market.ts";
 import { Buyer, type BuyerContext } from "./buyer.ts";
 import { type BuyerApi, refusalFailure } from "./buyer-api.ts";
 import { greedyTricks } from "./greedy-tricks.ts";
-import { stockOf } from "./operator.ts";
-import { leadSecondsFor, type RehearsalOptions } from "./options.ts";
-import type { Role } from "./roles.ts";
+import { fetchItemsWithComponents } from "./operator.ts";
+import { type RehearsalOptions, secondsBeforeOpening } from "./options.ts";
+import type { BuyerRole } from "./roles.ts";
 import type { Shop } from "./shop.ts";
 import { Tally } from "./tally.ts";
 
-export interface PlayContext {
+export interface SaleRehearsalContext {
   readonly market: Market;
   /** A client with the operator's credentials. */
   readonly client: BazaarClient;
@@ -22,7 +22,7 @@ export interface PlayContext {
   readonly key: string;
   readonly shop: Shop;
   readonly options: RehearsalOptions;
-  readonly roles: readonly Role[];
+  readonly roles: readonly BuyerRole[];
   readonly sale: Sale;
   readonly items: readonly string[];
   /** The number of units that are available when the sale is created. */
@@ -32,7 +32,7 @@ export interface PlayContext {
   readonly say: (line: string) => void;
 }
 
-export interface PlayResult {
+export interface SaleRehearsalResult {
   readonly tally: Tally;
   /** The time from the sale's opening until every buyer had left the queue and finished paying. */
   readonly queueSeconds: number;
@@ -46,55 +46,60 @@ export interface PlayResult {
   readonly stall: string | undefined;
 }
 
-const stepMs = 500;
+const feedPollMs = 500;
 const killPollMs = 20;
-const progressMs = 10_000;
+const progressIntervalMs = 10_000;
 
-export class Play {
-  readonly #setting: PlayContext;
+export class SaleRehearsal {
+  readonly #context: SaleRehearsalContext;
   readonly #tally = new Tally();
   readonly #opensMs: number;
-  #tasks = 0;
+  #runningTaskCount = 0;
   #failure: { readonly error: unknown } | undefined;
-  #killed: string | undefined;
+  #killedLeader: string | undefined;
   #isQueueOver = false;
 
-  constructor(setting: PlayContext) {
-    this.#setting = setting;
+  constructor(setting: SaleRehearsalContext) {
+    this.#context = setting;
     this.#opensMs = Date.parse(setting.sale.opensAt);
   }
 
   /** Runs the sale until all buyers have finished, or until it stalls. Rejects if a request gets no usable answer. */
-  async run(): Promise<PlayResult> {
-    const { options, api, key, shop, sale, items, roles, wantsMax, readOrders } = this.#setting;
+  async run(): Promise<SaleRehearsalResult> {
+    const { options, api, key, shop, sale, items, roles, wantsMax, readOrders } = this.#context;
     const { holdSeconds, frontends, hasBuyerTokens } = options;
     const tally = this.#tally;
-    const leadMs = 1_000 * leadSecondsFor(roles.length);
+    const leadMs = 1_000 * secondsBeforeOpening(roles.length);
     const stage: BuyerContext = {
       ...{ api, key, shop, tally, sale: sale.name, items, opensMs: this.#opensMs, leadMs },
-      ...{ holdSeconds, frontends, hasBuyerTokens, wantsMax, start: (task) => this.#start(task) },
+      ...{ holdSeconds, frontends, hasBuyerTokens, wantsMax, start: (task) => this.#startTask(task) },
     };
     for (const role of roles) {
       const buyer = new Buyer(stage, role);
-      this.#start(() => buyer.visit(role.kind === "greedy" ? greedyTricks(buyer, stage) : undefined));
+      this.#startTask(() => buyer.visit(role.kind === "greedy" ? greedyTricks(buyer, stage) : undefined));
     }
-    if (options.killsLeader) this.#start(() => this.#killLeader());
-    let stall = await this.#until("every buyer has an answer", async () => tally.finished === roles.length);
+    if (options.killsLeader) this.#startTask(() => this.#killLeader());
+    let stall = await this.#followFeedUntil(
+      "every buyer has an answer",
+      async () => tally.finishedBuyerCount === roles.length,
+    );
     this.#isQueueOver = true;
     const queueSeconds = Math.max(0, Date.now() - this.#opensMs) / 1_000;
     const orders = await readOrders();
-    const cancelled = stall === undefined ? await this.#cancelSome(orders) : 0;
-    stall ??= await this.#until("the last holds and offers have ended", () => this.#isSettled());
+    const cancelled = stall === undefined ? await this.#cancelSomeOrders(orders) : 0;
+    stall ??= await this.#followFeedUntil("the last holds and offers have ended", () =>
+      this.#haveHoldsAndOffersEnded(),
+    );
     const seconds = (Date.now() - this.#opensMs + leadMs) / 1_000;
     const lastOrder = orders.at(-1);
     const lastOrderMs = lastOrder && Date.parse(lastOrder.at);
-    return { tally, queueSeconds, seconds, lastOrderMs, cancelled, killed: this.#killed, stall };
+    return { tally, queueSeconds, seconds, lastOrderMs, cancelled, killed: this.#killedLeader, stall };
   }
 
-  #start(task: () => Promise<void>): void {
-    this.#tasks++;
+  #startTask(task: () => Promise<void>): void {
+    this.#runningTaskCount++;
     task().then(
-      () => this.#tasks--,
+      () => this.#runningTaskCount--,
       (error: unknown) => {
         this.#failure ??= { error };
       },
@@ -105,50 +110,50 @@ export class Play {
    * Keeps reading the change feed until `isReached` is true. If the sale makes no progress for too long, returns a
    * description of the stall instead.
    */
-  async #until(goal: string, isReached: () => Promise<boolean>): Promise<string | undefined> {
-    const { api, shop, sale, options, roles, say } = this.#setting;
+  async #followFeedUntil(goal: string, isReached: () => Promise<boolean>): Promise<string | undefined> {
+    const { api, shop, sale, options, roles, say } = this.#context;
     const tally = this.#tally;
     let last = { progress: -1, atMs: 0 };
-    for (let saidMs = Date.now(); ; await api.sleep(stepMs)) {
+    for (let saidMs = Date.now(); ; await api.sleep(feedPollMs)) {
       if (this.#failure !== undefined) throw this.#failure.error;
       await shop.readFeed();
       if (await isReached()) return undefined;
       const nowMs = Date.now();
-      const progress = tally.finished + tally.held + tally.offers + shop.payments.length;
+      const progress = tally.finishedBuyerCount + tally.holdCount + tally.offerCount + shop.payments.length;
       if (progress !== last.progress || nowMs < this.#opensMs) last = { progress, atMs: nowMs };
       const patienceSeconds =
-        2 * (sale.admissionSeconds + options.holdSeconds) + Math.ceil(tally.longestPause) + 60;
+        2 * (sale.admissionSeconds + options.holdSeconds) + Math.ceil(tally.longestPollPauseSeconds) + 60;
       if (nowMs - last.atMs > 1_000 * patienceSeconds)
         return `the sale stood still for ${patienceSeconds} s before ${goal}`;
-      if (nowMs - saidMs < progressMs) continue;
+      if (nowMs - saidMs < progressIntervalMs) continue;
       saidMs = nowMs;
       const seconds = Math.round((nowMs - this.#opensMs) / 1_000);
       const time = seconds < 0 ? `opens in ${-seconds} s` : `open for ${seconds} s`;
-      const holds = `${tally.untilAdmitted.count} admitted, ${tally.held + tally.offers} holds, ${shop.payments.length} payments`;
-      say(`${time}: ${holds}; ${tally.finished} of ${roles.length} buyers are done`);
+      const holds = `${tally.waitsUntilAdmitted.count} admitted, ${tally.holdCount + tally.offerCount} holds, ${shop.payments.length} payments`;
+      say(`${time}: ${holds}; ${tally.finishedBuyerCount} of ${roles.length} buyers are done`);
     }
   }
 
   async #killLeader(): Promise<void> {
-    const { market, api, roles, units, say } = this.#setting;
+    const { market, api, roles, units, say } = this.#context;
     const half = Math.min(units, roles.filter(({ kind }) => kind !== "leaving").length) / 2;
     // Check the available units as well as the number of holds, because one hold of a bundle takes several units.
-    const isHalfway = (): boolean => this.#tally.held >= half || this.#tally.available <= units / 2;
+    const isHalfway = (): boolean => this.#tally.holdCount >= half || this.#tally.availableUnits <= units / 2;
     while (!isHalfway() || Date.now() < this.#opensMs) {
       if (this.#isQueueOver) return;
       await api.sleep(killPollMs);
     }
     await market.leader();
-    this.#killed = await market.strikeLeader("kill");
-    say(`killed the leader, ${this.#killed}`);
+    this.#killedLeader = await market.killOrPauseLeader("kill");
+    say(`killed the leader, ${this.#killedLeader}`);
   }
 
   /**
    * Cancels some orders of each item, and returns how many. They are few enough that the buyers on the item's waiting
    * list will buy all the freed units, even though some of them do not pay.
    */
-  async #cancelSome(orders: readonly Order[]): Promise<number> {
-    const { client, shop, options, roles, wantsMax } = this.#setting;
+  async #cancelSomeOrders(orders: readonly Order[]): Promise<number> {
+    const { client, shop, options, roles, wantsMax } = this.#context;
     const reliable = roles.filter(({ pays }) => pays === "on-time" || pays === "twice");
     const waiting = Map.groupBy(reliable, ({ customer }) => shop.awaitedOffers.get(customer)?.item);
     const chosen = [...Map.groupBy(orders, ({ lines }) => lines[0]?.name ?? "")].flatMap(([item, own]) => {
@@ -160,15 +165,16 @@ export class Play {
       if (result.kind === "refused") throw refusalFailure("a cancellation", result);
     }
     const customers = new Set(chosen.map(({ customer }) => customer));
-    for (const story of this.#tally.stories) if (customers.has(story.customer)) story.outcome = "cancelled";
+    for (const story of this.#tally.buyerRecords)
+      if (customers.has(story.customer)) story.outcome = "cancelled";
     return chosen.length;
   }
 
-  async #isSettled(): Promise<boolean> {
-    const { client, shop, items } = this.#setting;
-    if (this.#tasks > 0) return false;
+  async #haveHoldsAndOffersEnded(): Promise<boolean> {
+    const { client, shop, items } = this.#context;
+    if (this.#runningTaskCount > 0) return false;
     const awaited = new Set(Array.from(shop.awaitedOffers.values(), ({ item }) => item));
-    const stock = await stockOf(client, items);
+    const stock = await fetchItemsWithComponents(client, items);
     return stock.every(({ name, quantity, held }) => held === 0 && (quantity === 0 || !awaited.has(name)));
   }
 }

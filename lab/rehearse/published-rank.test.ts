@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isPublishedRank } from "./published-rank.ts";
+import { isRankConsistentWithSeed } from "./published-rank.ts";
 
 test("a queue ticket issued before the opening has the buyer's lottery number as its rank, and later tickets rank behind all early ones", () => {
   // RFC 4231, test case 2: the HMAC begins with 5bdcc14.
@@ -14,5 +14,9 @@ test("a queue ticket issued before the opening has the buyer's lottery number as
     [lot, false, false],
   ] as const;
   for (const [rank, isEarly, isRight] of cases)
-    assert.equal(isPublishedRank(seed, { customer, rank, isEarly }), isRight, `${rank}, early: ${isEarly}`);
+    assert.equal(
+      isRankConsistentWithSeed(seed, { customer, rank, isEarly }),
+      isRight,
+      `${rank}, early: ${isEarly}`,
+    );
 });

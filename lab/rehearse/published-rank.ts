@@ -4,8 +4,8 @@
  */
 import { createHmac, hash } from "node:crypto";
 
-const lotDigits = 7;
-const ranksPerArrival = 16 ** lotDigits;
+const lotteryNumberHexDigits = 7;
+const ranksPerArrival = 16 ** lotteryNumberHexDigits;
 
 /** A rank that the queue has told a buyer. */
 export interface ReportedRank {
@@ -15,14 +15,14 @@ export interface ReportedRank {
   readonly isEarly: boolean;
 }
 
-export const isSeedOf = (seed: string, seedHash: string): boolean => hash("sha256", seed) === seedHash;
+export const matchesSeedHash = (seed: string, seedHash: string): boolean => hash("sha256", seed) === seedHash;
 
 /**
  * Whether a reported rank follows from the seed. For a ticket issued before the opening, the rank is the buyer's
  * lottery number. Later tickets rank by their second of arrival, then by that number.
  */
-export function isPublishedRank(seed: string, { customer, rank, isEarly }: ReportedRank): boolean {
-  const digits = createHmac("sha256", seed).update(customer).digest("hex").slice(0, lotDigits);
+export function isRankConsistentWithSeed(seed: string, { customer, rank, isEarly }: ReportedRank): boolean {
+  const digits = createHmac("sha256", seed).update(customer).digest("hex").slice(0, lotteryNumberHexDigits);
   const lot = Number.parseInt(digits, 16);
   return isEarly ? rank === lot : rank >= ranksPerArrival && rank % ranksPerArrival === lot;
 }

@@ -2,11 +2,11 @@
 import { formatCount, formatInteger } from "../shopper/report-text.ts";
 import type { RehearsalReport } from "./report.ts";
 import { buyerKinds } from "./roles.ts";
-import { type Outcome, outcomes } from "./tally.ts";
+import { type BuyerOutcome, buyerOutcomes } from "./tally.ts";
 
-const problemsShown = 20;
+const maxListedProblems = 20;
 
-const outcomeTexts: Readonly<Record<Outcome, string>> = {
+const outcomeTexts: Readonly<Record<BuyerOutcome, string>> = {
   bought: "bought",
   cancelled: "bought, then cancelled",
   refunded: "paid too late, refunded",
@@ -19,18 +19,20 @@ const outcomeTexts: Readonly<Record<Outcome, string>> = {
   unfinished: "had no answer",
 };
 
-const row = (name: string, cells: readonly string[]): string =>
+const formatTableRow = (name: string, cells: readonly string[]): string =>
   name.padEnd(26) + cells.map((cell) => cell.padStart(10)).join("");
 
-const duration = (ms: number): string =>
+const formatDurationMs = (ms: number): string =>
   ms < 1_000 ? `${ms.toFixed(0)} ms` : `${(ms / 1_000).toFixed(1)} s`;
 
 function outcomeTable(report: RehearsalReport): string[] {
-  const rows = outcomes.flatMap((outcome) => {
+  const rows = buyerOutcomes.flatMap((outcome) => {
     const counts = buyerKinds.map((kind) => report.outcomes[kind][outcome]);
-    return counts.some((count) => count > 0) ? [row(outcomeTexts[outcome], counts.map(formatInteger))] : [];
+    return counts.some((count) => count > 0)
+      ? [formatTableRow(outcomeTexts[outcome], counts.map(formatInteger))]
+      : [];
   });
-  return [row("buyers who", buyerKinds), ...rows];
+  return [formatTableRow("buyers who", buyerKinds), ...rows];
 }
 
 function timeTable({ times }: RehearsalReport): string[] {
@@ -41,12 +43,14 @@ function timeTable({ times }: RehearsalReport): string[] {
     "request to the queue": times.polls,
   };
   const rows = Object.entries(named).flatMap(([name, { count, p50Ms, p99Ms, maxMs }]) =>
-    count === 0 ? [] : [row(name, [formatInteger(count), ...[p50Ms, p99Ms, maxMs].map(duration)])],
+    count === 0
+      ? []
+      : [formatTableRow(name, [formatInteger(count), ...[p50Ms, p99Ms, maxMs].map(formatDurationMs)])],
   );
-  return [row("time", ["count", "p50", "p99", "max"]), ...rows];
+  return [formatTableRow("time", ["count", "p50", "p99", "max"]), ...rows];
 }
 
-function facts(report: RehearsalReport): Readonly<Record<string, string>> {
+function summaryTextsByLabel(report: RehearsalReport): Readonly<Record<string, string>> {
   const { seconds, room, ranks, waitingList, log, requests, connections, accounts } = report;
   const { received, ordered, retaken, refundedTooLate, refundedPaidTwice } = accounts.payments;
   const cheats = Object.values(report.cheats);
@@ -94,9 +98,9 @@ function verdictLines({ problems, orders }: RehearsalReport): string[] {
     const verified = "verified: every unit and every payment is accounted for, and every rank is as drawn";
     return orders.length > 0 ? [verified] : [verified, "But nobody bought anything, so this proves little."];
   }
-  const more = problems.length - problemsShown;
+  const more = problems.length - maxListedProblems;
   const shown = [
-    ...problems.slice(0, problemsShown),
+    ...problems.slice(0, maxListedProblems),
     ...(more > 0 ? [`and ${formatInteger(more)} more`] : []),
   ];
   return [`WRONG: ${formatCount(problems.length, "problem")}`, ...shown.map((problem) => `  ${problem}`)];
@@ -113,7 +117,7 @@ export function formatRehearsal(report: RehearsalReport): string {
     "",
     ...timeTable(report),
     "",
-    ...Object.entries(facts(report)).map(([name, text]) => name.padEnd(14) + text),
+    ...Object.entries(summaryTextsByLabel(report)).map(([name, text]) => name.padEnd(14) + text),
     "",
     ...ownLimitLines(report),
     ...verdictLines(report),

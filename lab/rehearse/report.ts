@@ -6,11 +6,11 @@ import type { LatencySummary } from "../shopper/histogram.ts";
 import type { Audit } from "./audit.ts";
 import type { ConnectionCounts } from "./buyer-api.ts";
 import type { RehearsalOptions } from "./options.ts";
-import type { PlayResult } from "./play.ts";
-import { isPublishedRank, isSeedOf } from "./published-rank.ts";
+import type { SaleRehearsalResult } from "./play.ts";
+import { isRankConsistentWithSeed, matchesSeedHash } from "./published-rank.ts";
 import { type BuyerKind, buyerKinds } from "./roles.ts";
-import type { RoomCost } from "./room-cost.ts";
-import { type BuyerRecord, type Outcome, outcomes, type Tally } from "./tally.ts";
+import type { WaitingRoomLogCost } from "./room-cost.ts";
+import { type BuyerOutcome, type BuyerRecord, buyerOutcomes, type Tally } from "./tally.ts";
 
 export interface RankCheck {
   /** The number of buyers to whom the waiting room reported a rank. */
@@ -35,7 +35,7 @@ export interface RehearsalReport {
   readonly killedLeader: string | null;
   /** `lastOrder` and `lastAnswer` count from the opening, `all` from the sale's creation. */
   readonly seconds: { readonly lastOrder: number | null; readonly lastAnswer: number; readonly all: number };
-  readonly outcomes: Readonly<Record<BuyerKind, Readonly<Record<Outcome, number>>>>;
+  readonly outcomes: Readonly<Record<BuyerKind, Readonly<Record<BuyerOutcome, number>>>>;
   readonly times: Readonly<Record<"untilAdmitted" | "untilSoldOut" | "holds" | "polls", LatencySummary>>;
   /**
    * Waiting-room counts: the buyers admitted (as the market counts them), those who were admitted but found no units
@@ -49,7 +49,10 @@ export interface RehearsalReport {
     readonly cancelledOrders: number;
     readonly offers: number;
   };
-  readonly log: RoomCost & { readonly entriesPerSecond: number; readonly commandsPerSecond: number };
+  readonly log: WaitingRoomLogCost & {
+    readonly entriesPerSecond: number;
+    readonly commandsPerSecond: number;
+  };
   readonly requests: {
     readonly sent: number;
     readonly repeated: number;
@@ -71,7 +74,7 @@ export interface RehearsalReport {
   readonly problems: readonly string[];
 }
 
-export interface Observations extends Pick<RehearsalReport, "connections" | "ownLimits"> {
+export interface RehearsalObservations extends Pick<RehearsalReport, "connections" | "ownLimits"> {
   readonly options: RehearsalOptions;
   readonly items: readonly string[];
   readonly units: number;
@@ -79,22 +82,25 @@ export interface Observations extends Pick<RehearsalReport, "connections" | "own
   readonly sale: Sale;
   /** The hash of the sale's lottery seed, as published before the opening. */
   readonly seedHash: string;
-  readonly played: PlayResult;
+  readonly played: SaleRehearsalResult;
   readonly orders: readonly Order[];
   readonly audit: Audit;
   readonly requests: { readonly requests: number; readonly repeated: number };
-  readonly cost: RoomCost;
+  readonly cost: WaitingRoomLogCost;
   readonly marketProblems: readonly string[];
 }
 
-const count = <Row>(rows: readonly Row[], matches: (row: Row) => boolean): number =>
+const countMatching = <Row>(rows: readonly Row[], matches: (row: Row) => boolean): number =>
   rows.filter(matches).length;
 
 function checkRanks(seed: string, stories: readonly BuyerRecord[]): RankCheck {
   return {
-    buyers: count(stories, ({ ranks }) => ranks.length > 0),
-    early: count(stories, ({ ranks }) => ranks.some(({ isEarly }) => isEarly)),
-    wrong: count(stories, ({ ranks }) => !ranks.every((told) => isPublishedRank(seed, told))),
+    buyers: countMatching(stories, ({ ranks }) => ranks.length > 0),
+    early: countMatching(stories, ({ ranks }) => ranks.some(({ isEarly }) => isEarly)),
+    wrong: countMatching(
+      stories,
+      ({ ranks }) => !ranks.every((told) => isRankConsistentWithSeed(seed, told)),
+    ),
   };
 }
 
@@ -102,16 +108,16 @@ function checkRanks(seed: string, stories: readonly BuyerRecord[]): RankCheck {
  * Counts the buyers who were admitted but got no units: their hold was refused for lack of stock, or their turn had
  * come but the sale was sold out by their next poll.
  */
-function countEmptyHanded({ stories, admittedRank }: Tally): number {
-  return count(
+function countAdmittedWithoutUnits({ buyerRecords: stories, admittedRank }: Tally): number {
+  return countMatching(
     stories,
     ({ foundNothing: wasRefused, outcome, rank = Number.POSITIVE_INFINITY }) =>
       wasRefused || ((outcome === "sold-out" || outcome === "waiting-list") && rank <= admittedRank),
   );
 }
 
-function roomProblems(
-  { sale, seedHash, played, cost, connections }: Observations,
+function findWaitingRoomProblems(
+  { sale, seedHash, played, cost, connections }: RehearsalObservations,
   ranks: RehearsalReport["ranks"],
 ): string[] {
   const wrong = ranks.greedy.wrong + ranks.others.wrong;
@@ -119,7 +125,7 @@ function roomProblems(
     played.stall,
     connections.refused > 0 &&
       `${connections.refused} requests got 503 because a front-end had too many connections`,
-    !isSeedOf(sale.seed ?? "", seedHash) &&
+    !matchesSeedHash(sale.seed ?? "", seedHash) &&
       "the published seed does not have the hash that was published before",
     wrong > 0 && `${wrong} buyers had another rank than the published seed gives them`,
     ...Object.entries(played.tally.cheats).map(
@@ -129,24 +135,27 @@ function roomProblems(
   ].filter((problem) => typeof problem === "string");
 }
 
-export function reportOf(seen: Observations): RehearsalReport {
+export function buildRehearsalReport(seen: RehearsalObservations): RehearsalReport {
   const { options, items, units, sale, played, orders, cost } = seen;
   const { tally, seconds, lastOrderMs } = played;
   const { problems, ...accounts } = seen.audit;
-  const storiesOf = Map.groupBy(tally.stories, ({ kind }) => kind);
+  const storiesOf = Map.groupBy(tally.buyerRecords, ({ kind }) => kind);
   const outcomesOf = (kind: BuyerKind) =>
     Object.fromEntries(
-      outcomes.map((name) => [name, count(storiesOf.get(kind) ?? [], ({ outcome }) => outcome === name)]),
+      buyerOutcomes.map((name) => [
+        name,
+        countMatching(storiesOf.get(kind) ?? [], ({ outcome }) => outcome === name),
+      ]),
     );
   const ranks = {
     greedy: checkRanks(sale.seed ?? "", storiesOf.get("greedy") ?? []),
     others: checkRanks(
       sale.seed ?? "",
-      tally.stories.filter(({ kind }) => kind !== "greedy"),
+      tally.buyerRecords.filter(({ kind }) => kind !== "greedy"),
     ),
   };
   const kindOf = new Map<string | undefined, BuyerKind>(
-    tally.stories.map(({ customer, kind }) => [customer, kind]),
+    tally.buyerRecords.map(({ customer, kind }) => [customer, kind]),
   );
   return {
     seed: options.seed,
@@ -169,15 +178,23 @@ export function reportOf(seen: Observations): RehearsalReport {
       buyerKinds.map((kind) => [kind, outcomesOf(kind)]),
     ) as RehearsalReport["outcomes"],
     times: {
-      untilAdmitted: tally.untilAdmitted.summary(),
-      untilSoldOut: tally.untilSoldOut.summary(),
-      holds: tally.holds.summary(),
-      polls: tally.polls.summary(),
+      untilAdmitted: tally.waitsUntilAdmitted.summary(),
+      untilSoldOut: tally.waitsUntilSoldOut.summary(),
+      holds: tally.holdLatencies.summary(),
+      polls: tally.pollLatencies.summary(),
     },
-    room: { admitted: sale.admitted, foundNothing: countEmptyHanded(tally), missed: tally.missed },
+    room: {
+      admitted: sale.admitted,
+      foundNothing: countAdmittedWithoutUnits(tally),
+      missed: tally.missedAdmissionCount,
+    },
     ranks,
     cheats: tally.cheats,
-    waitingList: { joined: tally.joined, cancelledOrders: played.cancelled, offers: tally.offers },
+    waitingList: {
+      joined: tally.waitingListJoinCount,
+      cancelledOrders: played.cancelled,
+      offers: tally.offerCount,
+    },
     log: { ...cost, entriesPerSecond: cost.entries / seconds, commandsPerSecond: cost.commands / seconds },
     requests: { sent: seen.requests.requests, repeated: seen.requests.repeated, refusals: tally.refusals },
     connections: seen.connections,
@@ -186,7 +203,7 @@ export function reportOf(seen: Observations): RehearsalReport {
     orders: orders.map(({ number, customer, lines, status }) => {
       return { number, customer, kind: kindOf.get(customer), item: lines[0]?.name, status };
     }),
-    problems: [...roomProblems(seen, ranks), ...problems, ...seen.marketProblems],
+    problems: [...findWaitingRoomProblems(seen, ranks), ...problems, ...seen.marketProblems],
   };
 }
 

@@ -1,11 +1,11 @@
 /** Draws the behaviour of each simulated buyer from the rehearsal's seed. */
 import type { Random } from "../../src/lib/random.ts";
-import type { Shares } from "./options.ts";
+import type { BuyerShares } from "./options.ts";
 
 export const buyerKinds = ["patient", "greedy", "leaving"] as const;
 export type BuyerKind = (typeof buyerKinds)[number];
 
-export interface Role {
+export interface BuyerRole {
   readonly customer: string;
   readonly kind: BuyerKind;
   /** The arrival time relative to the opening, in multiples of the lead time: -1 is the sale's creation, and 0 its opening. */
@@ -31,7 +31,11 @@ const afterOpeningShare = 0.1;
 const leavesWhenAdmittedShare = 0.25;
 
 /** Makes a weighted choice: returns the first option whose cumulative share exceeds `draw`. */
-function pick<Choice>(draw: number, shares: readonly (readonly [Choice, number])[], rest: Choice): Choice {
+function pickWeighted<Choice>(
+  draw: number,
+  shares: readonly (readonly [Choice, number])[],
+  rest: Choice,
+): Choice {
   let end = 0;
   for (const [choice, share] of shares) {
     end += share;
@@ -40,9 +44,9 @@ function pick<Choice>(draw: number, shares: readonly (readonly [Choice, number])
   return rest;
 }
 
-export function drawRole(number: number, shares: Shares, random: Random): Role {
+export function drawRole(number: number, shares: BuyerShares, random: Random): BuyerRole {
   const { greedy, leave, payLate, payTwice, payNever } = shares;
-  const kind = pick<BuyerKind>(
+  const kind = pickWeighted<BuyerKind>(
     random(),
     [
       ["greedy", greedy],
@@ -50,7 +54,7 @@ export function drawRole(number: number, shares: Shares, random: Random): Role {
     ],
     "patient",
   );
-  const pays = pick<Role["pays"]>(
+  const pays = pickWeighted<BuyerRole["pays"]>(
     random(),
     [
       ["late", payLate],

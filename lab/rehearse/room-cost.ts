@@ -3,7 +3,7 @@ import { replayLog } from "../../src/processes/inspection/replayed-log.ts";
 import { replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
 import type { Market } from "../harness/market.ts";
 
-export interface RoomCost {
+export interface WaitingRoomLogCost {
   /** The number of log entries with a waiting-room command. */
   readonly entries: number;
   /**
@@ -19,7 +19,10 @@ export interface RoomCost {
 }
 
 /** Counts the waiting room's commands in the leader's committed log entries after `afterIndex`. */
-export async function roomCost(market: Market, afterIndex: number): Promise<RoomCost> {
+export async function measureWaitingRoomLogCost(
+  market: Market,
+  afterIndex: number,
+): Promise<WaitingRoomLogCost> {
   const leader = await market.leader();
   const { commitIndex = 0 } = await market.process(leader);
   const allCommands: Record<string, number> = {};

@@ -7,33 +7,33 @@ import type { BazaarClient } from "../../src/client/client.ts";
 import type { Item, Refused, Sale } from "../../src/client/types.ts";
 import { type CommandFailure, usageFailure } from "../../src/lib/command-line/command-failure.ts";
 import { withoutIdempotencyKeyAdvice } from "../../src/processes/supervisor/control/running-market.ts";
-import { itemNamed } from "./operator.ts";
-import { admissionSecondsFor, leadSecondsFor, type RehearsalOptions } from "./options.ts";
+import { fetchItem } from "./operator.ts";
+import { defaultAdmissionSeconds, type RehearsalOptions, secondsBeforeOpening } from "./options.ts";
 
-export interface Goods {
+export interface SaleGoods {
   /** The settings with which the sale is created, as fields of `POST /sales`. */
   readonly terms: Pick<Sale, "items" | "products" | "admissionSeconds" | "unitsPerBuyer" | "pacing">;
   /** The names of all items that buyers can choose. */
   readonly names: readonly string[];
 }
 
-const pageMax = 1_000;
-const noDates = { availableFrom: null, availableUntil: null } as const;
+const maxPageSize = 1_000;
+const clearedSaleDates = { availableFrom: null, availableUntil: null } as const;
 
 const setupFailure = (what: string, { message }: Refused): CommandFailure =>
   usageFailure(`The rehearsal cannot ${what}: ${withoutIdempotencyKeyAdvice(message)}`);
 
-function requireDone(what: string, result: { readonly kind: "changed" | "released" } | Refused): void {
+function throwIfRefused(what: string, result: { readonly kind: "changed" | "released" } | Refused): void {
   if (result.kind === "refused") throw setupFailure(what, result);
 }
 
-async function chooseTerms(
+async function chooseSaleSettings(
   client: BazaarClient,
   sales: readonly Sale[],
   options: RehearsalOptions,
-): Promise<Goods["terms"]> {
+): Promise<SaleGoods["terms"]> {
   const { items, products } = options;
-  const admissionSeconds = options.admissionSeconds ?? admissionSecondsFor(options.buyers);
+  const admissionSeconds = options.admissionSeconds ?? defaultAdmissionSeconds(options.buyers);
   if (items.length + products.length > 0) return { items, products, admissionSeconds };
   const candidates = sales.filter(({ name, status }) =>
     options.sale === undefined ? status !== "ended" : name === options.sale,
@@ -69,19 +69,19 @@ async function chooseTerms(
  * take or return units at unpredictable times. The waiting lists go first, or the released units would be offered to
  * them.
  */
-async function clearMarket(client: BazaarClient, sales: readonly Sale[]): Promise<void> {
+async function removeRealCustomerActivity(client: BazaarClient, sales: readonly Sale[]): Promise<void> {
   for (;;) {
-    const { entries } = await client.waitingList({ limit: pageMax });
+    const { entries } = await client.waitingList({ limit: maxPageSize });
     if (entries.length === 0) break;
     await Promise.all(entries.map(({ id }) => client.leaveWaitingList(id)));
   }
   for (;;) {
-    const { holds } = await client.holds({ limit: pageMax });
+    const { holds } = await client.holds({ limit: maxPageSize });
     if (holds.length === 0) break;
-    requireDone("release the holds", await client.releaseHolds({ ids: holds.map(({ id }) => id) }));
+    throwIfRefused("release the holds", await client.releaseHolds({ ids: holds.map(({ id }) => id) }));
   }
   for (const { name, status } of sales)
-    if (status !== "ended") requireDone(`end the sale ${name}`, await client.endSale(name));
+    if (status !== "ended") throwIfRefused(`end the sale ${name}`, await client.endSale(name));
 }
 
 /**
@@ -96,7 +96,7 @@ async function setStock(client: BazaarClient, item: Item, units: number): Promis
   for (const place of places.length > 0 ? places : [{ name: "default", quantity: ownQuantity }]) {
     const delta = Math.max(missing, -place.quantity);
     if (delta !== 0)
-      requireDone(
+      throwIfRefused(
         `give ${name} ${units} units`,
         await client.changeItem(id, { delta, location: place.name }),
       );
@@ -108,26 +108,30 @@ async function setStock(client: BazaarClient, item: Item, units: number): Promis
  * Chooses the items for the rehearsed sale, makes them available to buy, and sets their stock. Throws `CommandFailure`
  * if the options do not fit the market.
  */
-export async function prepareGoods(client: BazaarClient, options: RehearsalOptions): Promise<Goods> {
+export async function prepareGoods(client: BazaarClient, options: RehearsalOptions): Promise<SaleGoods> {
   const sales = await client.sales();
-  const terms = await chooseTerms(client, sales, options);
-  await clearMarket(client, sales);
-  const listed = await Promise.all(terms.items.map((name) => itemNamed(client, name)));
+  const terms = await chooseSaleSettings(client, sales, options);
+  await removeRealCustomerActivity(client, sales);
+  const listed = await Promise.all(terms.items.map((name) => fetchItem(client, name)));
   const products = new Set([...terms.products, ...listed.flatMap(({ product }) => product ?? [])]);
   for (const product of products)
-    requireDone(`sell ${product}`, await client.changeProduct(product, { ...noDates, retired: false }));
+    throwIfRefused(
+      `sell ${product}`,
+      await client.changeProduct(product, { ...clearedSaleDates, retired: false }),
+    );
   for (const product of terms.products) listed.push(...(await client.allItems({ product })));
   const items = [...new Map(listed.map((item) => [item.id, item])).values()];
   // Keep a retired bundle component retired: it serves as a shared quota, and must be sold only through its bundles.
   const used = new Set(items.flatMap(({ uses = [] }) => uses.map(({ id }) => id)));
   const offered = items.filter(({ id, retired }) => !(retired && used.has(id)));
   for (const { id, name } of offered)
-    requireDone(`sell ${name}`, await client.changeItem(id, { ...noDates, retired: false }));
+    throwIfRefused(`sell ${name}`, await client.changeItem(id, { ...clearedSaleDates, retired: false }));
   for (const id of used) {
-    const { name, product, coversBundles } = await itemNamed(client, id);
+    const { name, product, coversBundles } = await fetchItem(client, id);
     if (!coversBundles) continue;
-    requireDone(`sell ${name}`, await client.changeItem(id, noDates));
-    if (product !== undefined) requireDone(`sell ${product}`, await client.changeProduct(product, noDates));
+    throwIfRefused(`sell ${name}`, await client.changeItem(id, clearedSaleDates));
+    if (product !== undefined)
+      throwIfRefused(`sell ${product}`, await client.changeProduct(product, clearedSaleDates));
   }
   const stocked = items.filter(({ uses, ownQuantity }) => uses === undefined || ownQuantity !== undefined);
   if (options.units !== undefined && stocked.length === 0)
@@ -146,11 +150,11 @@ export async function prepareGoods(client: BazaarClient, options: RehearsalOptio
 
 export async function createSale(
   client: BazaarClient,
-  { terms }: Goods,
+  { terms }: SaleGoods,
   { buyers, unitsPerBuyer = terms.unitsPerBuyer }: RehearsalOptions,
 ): Promise<Sale> {
   const { items, products, admissionSeconds, pacing } = terms;
-  const opensAt = new Date(Date.now() + 1_000 * leadSecondsFor(buyers)).toISOString();
+  const opensAt = new Date(Date.now() + 1_000 * secondsBeforeOpening(buyers)).toISOString();
   const goods = { ...(items.length > 0 && { items }), ...(products.length > 0 && { products }) };
   const result = await client.addSale({
     name: "rehearsal",

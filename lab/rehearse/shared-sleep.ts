@@ -10,7 +10,7 @@ const slotMs = 20;
 /** Resolves after at least `ms`. Rejects when the rehearsal is stopped. */
 export type Sleep = (ms: number) => Promise<void>;
 
-export function sharedSleep(signal: AbortSignal): Sleep {
+export function createSharedSleep(signal: AbortSignal): Sleep {
   const slots = new Map<number, Promise<void>>();
   setMaxListeners(0, signal);
   return (ms) => {

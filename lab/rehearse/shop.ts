@@ -5,7 +5,7 @@
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Change, Hold } from "../../src/client/types.ts";
 import type { Payment } from "./audit.ts";
-import type { Role } from "./roles.ts";
+import type { BuyerRole } from "./roles.ts";
 import type { Sleep } from "./shared-sleep.ts";
 
 export type PaymentOutcome = "bought" | "refunded" | "unpaid";
@@ -14,7 +14,7 @@ export type PaymentOutcome = "bought" | "refunded" | "unpaid";
  * How long after its hold's deadline a late payment arrives. This must exceed a second, because holds expire only at
  * the leader's once-a-second tick.
  */
-const lateByMs = { least: 1_500, most: 4_000 } as const;
+const latePaymentDelayMs = { least: 1_500, most: 4_000 } as const;
 
 export class Shop {
   readonly payments: Payment[] = [];
@@ -24,7 +24,7 @@ export class Shop {
   readonly awaitedOffers = new Map<string, { readonly item: string; readonly take: (offer: Hold) => void }>();
   readonly #client: BazaarClient;
   readonly #sleep: Sleep;
-  #next: number | string;
+  #feedCursor: number | string;
 
   /**
    * `client` needs an API key with the scopes `checkout` and `read`. The shop reads the change feed from just after
@@ -33,35 +33,37 @@ export class Shop {
   constructor(client: BazaarClient, sleep: Sleep, position: number) {
     this.#client = client;
     this.#sleep = sleep;
-    this.#next = position;
+    this.#feedCursor = position;
   }
 
   /**
    * Simulates a buyer's payment for a hold (on time, late, twice or never, according to the buyer's role), and settles
    * it with the market.
    */
-  async checkOut(hold: Hold, { pays, slowness }: Role): Promise<PaymentOutcome> {
+  async checkOut(hold: Hold, { pays, slowness }: BuyerRole): Promise<PaymentOutcome> {
     if (pays === "never") return "unpaid";
     const leftMs = Date.parse(hold.expiresAt) - Date.now();
-    const lateMs = lateByMs.least + slowness * (lateByMs.most - lateByMs.least);
+    const lateMs = latePaymentDelayMs.least + slowness * (latePaymentDelayMs.most - latePaymentDelayMs.least);
     await this.#sleep(pays === "late" ? leftMs + lateMs : (slowness * leftMs) / 3);
-    const payments = Array.from({ length: pays === "twice" ? 2 : 1 }, () => this.#receive(hold));
+    const payments = Array.from({ length: pays === "twice" ? 2 : 1 }, () => this.#recordPayment(hold));
     // Payment providers repeat callbacks, so simulate both concurrent and later duplicates.
     await Promise.all(
-      [...payments, ...(pays === "twice" ? payments : [])].map((each) => this.#callBack(each, hold)),
+      [...payments, ...(pays === "twice" ? payments : [])].map((each) =>
+        this.#handlePaymentCallback(each, hold),
+      ),
     );
-    if (pays === "late") for (const payment of payments) await this.#callBack(payment, hold);
+    if (pays === "late") for (const payment of payments) await this.#handlePaymentCallback(payment, hold);
     return payments.some(({ conclusions }) => conclusions.includes("ordered")) ? "bought" : "refunded";
   }
 
-  #receive({ id, totalMinor }: Hold): Payment {
+  #recordPayment({ id, totalMinor }: Hold): Payment {
     const reference = `rehearsal-payment-${this.payments.length}`;
     const payment = { reference, hold: id, amountMinor: totalMinor, conclusions: [] };
     this.payments.push(payment);
     return payment;
   }
 
-  async #callBack(
+  async #handlePaymentCallback(
     { reference, amountMinor, conclusions }: Payment,
     { id, version = 1 }: Hold,
   ): Promise<void> {
@@ -72,8 +74,8 @@ export class Shop {
   /** Reads all new entries of the change feed, and hands each waiting-list offer to its buyer. */
   async readFeed(): Promise<void> {
     for (;;) {
-      const { changes, next } = await this.#client.changes({ after: this.#next, limit: 1_000 });
-      this.#next = next;
+      const { changes, next } = await this.#client.changes({ after: this.#feedCursor, limit: 1_000 });
+      this.#feedCursor = next;
       if (changes.length === 0) return;
       this.changes.push(...changes);
       for (const change of changes) {

@@ -6,21 +6,26 @@ import type { ClockNs } from "../../src/client/clock.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
 import type { ReplyFacts, Side } from "../../src/client/types.ts";
 import type { ShopOptions } from "./options.ts";
-import type { OrderRequest, Service, ShownItem } from "./port/service.ts";
-import type { RecordedOperation, Recorder } from "./recorder.ts";
+import type { OrderRequest, ReportedItem, ShopService } from "./port/service.ts";
+import type { HistoryRecorder, RecordedOperation } from "./recorder.ts";
 import { failureText } from "./reply-text.ts";
-import type { Mismatch, Tally } from "./tally.ts";
-import { differences, expectedConfirmation, type OwnOrder, withoutStatus } from "./verify.ts";
+import type { Mismatch, ShopTally } from "./tally.ts";
+import {
+  type AcknowledgedOrder,
+  expectedConfirmation,
+  findDifferingFields,
+  withoutStatus,
+} from "./verify.ts";
 
 /** State shared by all clients of a run. */
-export interface Shop {
+export interface ShopRunContext {
   readonly options: ShopOptions;
-  readonly service: Service;
+  readonly service: ShopService;
   /** The items to shop for, by name, in their initial state. */
-  readonly items: ReadonlyMap<string, ShownItem>;
-  readonly tally: Tally;
+  readonly items: ReadonlyMap<string, ReportedItem>;
+  readonly tally: ShopTally;
   readonly clock: ClockNs;
-  readonly recorder: Recorder | undefined;
+  readonly recorder: HistoryRecorder | undefined;
   readonly newKey: () => string;
   /** For each item, the highest log position that any client has seen in a completed answer. */
   readonly seen: Map<string, number>;
@@ -32,32 +37,32 @@ export interface Shop {
 type OperationFields = Omit<RecordedOperation, "client" | "start" | "end" | "status" | "position">;
 
 export class CheckedClient {
-  readonly #shop: Shop;
-  readonly #client: number;
+  readonly #shop: ShopRunContext;
+  readonly #clientNumber: number;
 
-  constructor(shop: Shop, client: number) {
+  constructor(shop: ShopRunContext, client: number) {
     this.#shop = shop;
-    this.#client = client;
+    this.#clientNumber = client;
   }
 
   /** Read an item. Returns `undefined` if there was no usable answer. */
-  async lookUp(name: string): Promise<ShownItem | undefined> {
+  async lookUp(name: string): Promise<ReportedItem | undefined> {
     const { service, tally, clock, seen } = this.#shop;
     const floor = seen.get(name) ?? 0;
     const start = clock();
-    const answer = await this.#attempt(() => service.item(name));
+    const answer = await this.#tryRequest(() => service.item(name));
     if (answer === undefined) return undefined;
     const { facts } = answer;
     tally.latencies.lookup.record(facts.endNs - facts.startNs);
     if (answer.kind === "missing") {
       await this.#record({ op: "read", item: name }, facts, start);
-      this.#mismatch("wrong-answer", `the listed item ${name} is not found`, name, answer.quoted);
+      this.#reportMismatch("wrong-answer", `the listed item ${name} is not found`, name, answer.quoted);
       return undefined;
     }
     const { item } = answer;
-    await this.#record({ op: "read", item: name, value: stateOf(item) }, facts, start);
-    this.#notOlder(name, floor, facts.position);
-    this.#saw(name, facts);
+    await this.#record({ op: "read", item: name, value: itemValues(item) }, facts, start);
+    this.#checkNotStale(name, floor, facts.position);
+    this.#recordSeenPosition(name, facts);
     return item;
   }
 
@@ -65,25 +70,25 @@ export class CheckedClient {
    * Searches for items similar to `item`. Checks that `item` is among the results, and that no result shows an older
    * state than an earlier answer did.
    */
-  async search(item: ShownItem): Promise<void> {
+  async search(item: ReportedItem): Promise<void> {
     const { service, tally, clock, seen } = this.#shop;
     const { search } = service;
     if (search === undefined) return;
     const floors = new Map(seen);
     const start = clock();
-    const answer = await this.#attempt(() => search(item));
+    const answer = await this.#tryRequest(() => search(item));
     if (answer === undefined) return;
     const { facts, items, complete } = answer;
     tally.latencies.search.record(facts.endNs - facts.startNs);
-    const rows = items.map((row) => ({ item: row.name, ...stateOf(row) }));
+    const rows = items.map((row) => ({ item: row.name, ...itemValues(row) }));
     await this.#record({ op: "list", rows }, facts, start);
     if (complete && !items.some(({ name }) => name === item.name)) {
-      this.#mismatch("wrong-answer", `a search does not find ${item.name}`, item.name, undefined);
+      this.#reportMismatch("wrong-answer", `a search does not find ${item.name}`, item.name, undefined);
     }
     for (const { name, topic } of items) {
-      this.#notOlder(name, floors.get(name) ?? 0, facts.position);
+      this.#checkNotStale(name, floors.get(name) ?? 0, facts.position);
       if (item.topic !== undefined && topic !== item.topic) {
-        this.#mismatch("wrong-answer", `a search for a topic finds ${name}`, item.topic, topic);
+        this.#reportMismatch("wrong-answer", `a search for a topic finds ${name}`, item.topic, topic);
       }
     }
   }
@@ -92,23 +97,23 @@ export class CheckedClient {
    * Places an order and checks its confirmation. Returns the order if it was placed and got a number, by which it can
    * be queried later.
    */
-  async order(request: OrderRequest): Promise<OwnOrder | undefined> {
+  async order(request: OrderRequest): Promise<AcknowledgedOrder | undefined> {
     const { service, items, tally, clock, newKey } = this.#shop;
     const { name, quantity, type: side } = request;
     const key = newKey();
     const asked = { op: "order", item: name, side, quantity, ...(service.keyed && { key }) } as const;
     const start = clock();
     tally.ordersInFlight++;
-    const answer = await this.#attempt(
+    const answer = await this.#tryRequest(
       () => service.order(request, key),
-      (failure) => this.#orderFailed(asked, failure, start),
+      (failure) => this.#handleFailedOrder(asked, failure, start),
     ).finally(() => tally.ordersInFlight--);
     if (answer === undefined) return undefined;
     const { facts } = answer;
     tally.latencies.order.record(facts.endNs - facts.startNs);
     if (answer.kind === "refused") {
       const { reason, available } = answer;
-      this.#refused(reason, side);
+      this.#recordRefusal(reason, side);
       tally.firstRefusal ??= answer.quoted;
       const value = available === undefined ? {} : { value: { quantity: available } };
       await this.#record({ ...asked, reason, ...value }, facts, start);
@@ -116,41 +121,41 @@ export class CheckedClient {
     }
     const { order } = answer;
     const { number, priceMinor } = order;
-    tally.placedAt(facts.endNs);
-    if (facts.replayed) tally.replayed++;
+    tally.recordPlacedOrder(facts.endNs);
+    if (facts.replayed) tally.replayedCount++;
     const expected = expectedConfirmation(request, items.get(name), order);
     if (Object.keys(expected).some((fact) => fact in order)) tally.confirmationsCompared++;
-    for (const { fact, expected: wished, got } of differences(expected, order)) {
-      this.#mismatch("wrong-answer", `order ${number ?? ""}: ${fact}`, wished, got, number);
+    for (const { fact, expected: wished, got } of findDifferingFields(expected, order)) {
+      this.#reportMismatch("wrong-answer", `order ${number ?? ""}: ${fact}`, wished, got, number);
     }
     await this.#record({ ...asked, number, value: { priceMinor } }, facts, start);
-    this.#saw(name, facts);
+    this.#recordSeenPosition(name, facts);
     if (number === undefined) return undefined;
-    if (!tally.addNumber(number))
-      this.#mismatch(
+    if (!tally.recordOrderNumber(number))
+      this.#reportMismatch(
         "own-order",
         `order ${number}: an earlier order has this number`,
         "a new number",
         number,
         number,
       );
-    return { ...expected, ...order, number, ...placeOf(facts) };
+    return { ...expected, ...order, number, ...positionField(facts) };
   }
 
   /** Query one of this client's orders and compare it with its confirmation. Returns false if there was no answer. */
-  async verify(own: OwnOrder): Promise<boolean> {
+  async verifyOrder(own: AcknowledgedOrder): Promise<boolean> {
     const { service, tally, clock } = this.#shop;
     const { query } = service;
     if (query === undefined) return true;
     const { number } = own;
     const start = clock();
-    const answer = await this.#attempt(() => query(number));
+    const answer = await this.#tryRequest(() => query(number));
     if (answer === undefined) return false;
     const { facts } = answer;
     tally.latencies.query.record(facts.endNs - facts.startNs);
     tally.verified++;
     if (answer.kind === "missing") {
-      this.#mismatch("own-order", `order ${number} is lost`, own, answer.quoted, number);
+      this.#reportMismatch("own-order", `order ${number} is lost`, own, answer.quoted, number);
       await this.#record({ op: "query", number }, facts, start);
       return true;
     }
@@ -162,15 +167,15 @@ export class CheckedClient {
       facts,
       start,
     );
-    const told = cancelled === true ? withoutStatus(order) : { ...order, ...placeOf(facts) };
-    for (const { fact, expected, got } of differences(own, told)) {
-      this.#mismatch("own-order", `order ${number}: ${fact}`, expected, got, number);
+    const told = cancelled === true ? withoutStatus(order) : { ...order, ...positionField(facts) };
+    for (const { fact, expected, got } of findDifferingFields(own, told)) {
+      this.#reportMismatch("own-order", `order ${number}: ${fact}`, expected, got, number);
     }
     return true;
   }
 
-  #refused(reason: string, side: Side): void {
-    this.#shop.tally.refused(reason);
+  #recordRefusal(reason: string, side: Side): void {
+    this.#shop.tally.recordRefusal(reason);
     if (reason === "side-not-allowed") this.#shop.oneSide = side === "buy" ? "sell" : "buy";
   }
 
@@ -178,7 +183,7 @@ export class CheckedClient {
    * Runs `call`, and returns `undefined` if it throws a `ClientFailure`. The failure is counted as an error unless the
    * callback `failed` returns false.
    */
-  async #attempt<T>(
+  async #tryRequest<T>(
     call: () => Promise<T>,
     failed: (failure: ClientFailure) => Promise<boolean> = () => Promise.resolve(true),
   ): Promise<T | undefined> {
@@ -186,7 +191,8 @@ export class CheckedClient {
       return await call();
     } catch (error) {
       if (!(error instanceof ClientFailure)) throw error;
-      if (await failed(error)) this.#shop.tally.error(`client ${this.#client}: ${failureText(error)}`);
+      if (await failed(error))
+        this.#shop.tally.recordError(`client ${this.#clientNumber}: ${failureText(error)}`);
       return undefined;
     }
   }
@@ -195,30 +201,35 @@ export class CheckedClient {
    * Records a failed order as having an unknown outcome, unless it certainly had no effect. Returns whether the failure
    * counts as an error.
    */
-  async #orderFailed(asked: OperationFields, failure: ClientFailure, start: number): Promise<boolean> {
+  async #handleFailedOrder(asked: OperationFields, failure: ClientFailure, start: number): Promise<boolean> {
     const { recorder, clock, tally, service } = this.#shop;
     if (failure.definite) return true;
-    tally.unknown++;
+    tally.unknownOutcomeCount++;
     tally.firstUnknown ??= failureText(failure);
-    await recorder?.add({ client: this.#client, ...asked, start, end: clock(), status: null });
+    await recorder?.add({ client: this.#clientNumber, ...asked, start, end: clock(), status: null });
     // A service without idempotency keys cannot retry an order safely, so an unknown outcome does not count as its
     // error.
     return service.keyed || failure.code !== "outcome-unknown";
   }
 
-  #notOlder(name: string, floor: number, position: number | undefined): void {
+  #checkNotStale(name: string, floor: number, position: number | undefined): void {
     if (position === undefined || floor === 0) return;
     this.#shop.tally.positionsCompared++;
     if (position >= floor) return;
-    this.#mismatch("backward-read", `${name} is shown at an older position than before`, floor, position);
+    this.#reportMismatch(
+      "backward-read",
+      `${name} is shown at an older position than before`,
+      floor,
+      position,
+    );
   }
 
-  #saw(name: string, { position }: ReplyFacts): void {
+  #recordSeenPosition(name: string, { position }: ReplyFacts): void {
     const { seen } = this.#shop;
     if (position !== undefined && position > (seen.get(name) ?? 0)) seen.set(name, position);
   }
 
-  #mismatch(
+  #reportMismatch(
     what: Mismatch["what"],
     message: string,
     expected: unknown,
@@ -226,7 +237,7 @@ export class CheckedClient {
     orderNumber?: number,
   ): void {
     const order = orderNumber === undefined ? {} : { orderNumber };
-    this.#shop.tally.mismatch({ client: this.#client, what, message, expected, got, ...order });
+    this.#shop.tally.recordMismatch({ client: this.#clientNumber, what, message, expected, got, ...order });
   }
 
   /**
@@ -238,11 +249,11 @@ export class CheckedClient {
     { endNs: end, status, position }: ReplyFacts,
     start: number,
   ): Promise<void> {
-    await this.#shop.recorder?.add({ client: this.#client, ...what, start, end, status, position });
+    await this.#shop.recorder?.add({ client: this.#clientNumber, ...what, start, end, status, position });
   }
 }
 
-function stateOf({ quantity, volume, priceMinor }: ShownItem) {
+function itemValues({ quantity, volume, priceMinor }: ReportedItem) {
   return { quantity, volume, priceMinor };
 }
 
@@ -250,6 +261,6 @@ function stateOf({ quantity, volume, priceMinor }: ShownItem) {
  * Extracts a reply's log position as an optional field. All replies about one order report the same position until it
  * is cancelled.
  */
-function placeOf({ position }: ReplyFacts): { readonly position?: number } {
+function positionField({ position }: ReplyFacts): { readonly position?: number } {
   return position === undefined ? {} : { position };
 }

@@ -5,7 +5,7 @@ import { assert, present } from "../../src/lib/assert.ts";
 import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
 import type { ShopOptions } from "./options.ts";
 
-export interface Choices {
+export interface RandomChoices {
   readonly item: () => string;
   readonly quantity: () => number;
   readonly side: () => Side;
@@ -25,16 +25,16 @@ export interface MarketLimits {
   readonly quantityMax: number;
 }
 
-export function choicesOf(
+export function createRandomChoices(
   options: ShopOptions,
   client: number,
   names: readonly string[],
   { oneSide, quantityMax }: MarketLimits,
-): Choices {
+): RandomChoices {
   // Put the client's number into the upper 32 bits of the seed, so that each client gets its own random sequence.
   const random = seededRandom((options.seed % 2 ** 32) + (client % 2 ** 21) * 2 ** 32);
   const { low, high } = options.quantity;
-  const pick = itemPicker(options.items, names, random);
+  const pick = createItemPicker(options.items, names, random);
   return {
     item: pick,
     quantity: () => Math.min(quantityMax, integerBetween(random, low, high)),
@@ -50,7 +50,11 @@ export function choicesOf(
   };
 }
 
-function itemPicker(items: ShopOptions["items"], names: readonly string[], random: Random): () => string {
+function createItemPicker(
+  items: ShopOptions["items"],
+  names: readonly string[],
+  random: Random,
+): () => string {
   assert(names.length > 0, "a shop needs at least one item");
   if (items !== "zipf") return () => present(names[integerBetween(random, 0, names.length - 1)], "item");
   const upTo: number[] = [];

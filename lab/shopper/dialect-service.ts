@@ -13,10 +13,15 @@ import { parseBody } from "../../src/client/parse.ts";
 import type { Effect } from "../../src/client/retry.ts";
 import { type Answered, Sender } from "../../src/client/sender.ts";
 import type { Attempt } from "../../src/client/transport.ts";
-import { type DialectChoice, dialectOf } from "./dialects/all.ts";
-import type { Call, DialectRequest } from "./dialects/dialect.ts";
-import { type ItemAnswer, type OrderAnswer, refusedWithPage, type Service } from "./port/service.ts";
-import { replyText } from "./reply-text.ts";
+import { type DialectChoice, resolveDialect } from "./dialects/all.ts";
+import type { DialectCall, DialectRequest } from "./dialects/dialect.ts";
+import {
+  htmlPageRefusalReason,
+  type ItemAnswer,
+  type OrderAnswer,
+  type ShopService,
+} from "./port/service.ts";
+import { describeRequestAndReply } from "./reply-text.ts";
 
 /**
  * For one kind of request: whether it may be retried (`effect`), and which replies count as a refusal or "not found"
@@ -59,8 +64,8 @@ const requestPolicies = {
   },
 } as const satisfies Record<string, RequestPolicy>;
 
-export function dialectService(choice: DialectChoice, options: ClientOptions): Service {
-  const dialect = dialectOf(choice);
+export function createDialectService(choice: DialectChoice, options: ClientOptions): ShopService {
+  const dialect = resolveDialect(choice);
   const { name, sides, numbered, search, query, quantityMax = Number.POSITIVE_INFINITY } = dialect;
   const sender = new Sender(options);
   const understoodCalls = new Set<object>();
@@ -70,16 +75,16 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
    * that the dialect does not describe.
    */
   const send = async <About, Told>(
-    call: Call<About, Told>,
+    call: DialectCall<About, Told>,
     about: About,
     { effect, isDenial }: RequestPolicy,
   ) => {
-    const request = attemptOf(call.ask(about), options);
+    const request = toHttpAttempt(call.ask(about), options);
     const { answer, facts } = await sender.send(request, effect);
     const { status, body } = answer;
     const reply = {
       answer,
-      quote: () => replyText(request, answer),
+      quote: () => describeRequestAndReply(request, answer),
       factsWith: (status: number) => ({ ...facts, status }),
     };
     try {
@@ -127,7 +132,7 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
     order: async (request): Promise<OrderAnswer> => {
       const { value, answer, quote, factsWith } = await send(dialect.order, request, requestPolicies.order);
       if (typeof value === "object") return { kind: "placed", order: value, facts: factsWith(200) };
-      const refusal = value === undefined ? refusalIn(answer) : { reason: value, available: undefined };
+      const refusal = value === undefined ? parseRefusal(answer) : { reason: value, available: undefined };
       const facts = factsWith(isClientError(answer) ? answer.status : 409);
       return { kind: "refused", ...refusal, quoted: quote(), facts };
     },
@@ -142,7 +147,7 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
   };
 }
 
-function attemptOf({ method, path, body, form }: DialectRequest, { token }: ClientOptions): Attempt {
+function toHttpAttempt({ method, path, body, form }: DialectRequest, { token }: ClientOptions): Attempt {
   const headers = {
     ...(body !== undefined && { "content-type": "application/json" }),
     ...(form !== undefined && { "content-type": "application/x-www-form-urlencoded" }),
@@ -152,7 +157,7 @@ function attemptOf({ method, path, body, form }: DialectRequest, { token }: Clie
 }
 
 /** Extracts the reason and the available units from a refusal in an unknown format. Falls back to the HTTP status. */
-function refusalIn(answer: Answered): {
+function parseRefusal(answer: Answered): {
   readonly reason: string;
   readonly available: number | undefined;
 } {
@@ -164,6 +169,6 @@ function refusalIn(answer: Answered): {
     return { reason, available: optionalInteger(error, "available") };
   } catch (error) {
     if (!(error instanceof MalformedReply)) throw error;
-    return { reason: isHtmlPage(answer) ? refusedWithPage : `status ${status}`, available: undefined };
+    return { reason: isHtmlPage(answer) ? htmlPageRefusalReason : `status ${status}`, available: undefined };
   }
 }

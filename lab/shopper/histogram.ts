@@ -4,7 +4,7 @@
  */
 
 const bucketsPerDoubling = 64;
-const doublings = 32;
+const doublingCount = 32;
 
 export interface LatencySummary {
   readonly count: number;
@@ -15,7 +15,7 @@ export interface LatencySummary {
 }
 
 export class Histogram {
-  readonly #counts = new Uint32Array(bucketsPerDoubling * (doublings + 1));
+  readonly #counts = new Uint32Array(bucketsPerDoubling * (doublingCount + 1));
   #count = 0;
   #sumNs = 0;
   #maxNs = 0;
@@ -30,7 +30,7 @@ export class Histogram {
 
   /** Records one latency, given in nanoseconds. The first 64 buckets are each one microsecond wide. */
   record(ns: number): void {
-    const bucket = bucketOf(Math.floor(ns / 1_000));
+    const bucket = bucketIndex(Math.floor(ns / 1_000));
     this.#counts[bucket] = (this.#counts[bucket] as number) + 1;
     this.#count++;
     this.#sumNs += ns;
@@ -46,7 +46,8 @@ export class Histogram {
     let passed = 0;
     for (let bucket = 0; bucket < this.#counts.length; bucket++) {
       passed += this.#counts[bucket] as number;
-      if (passed >= rank && passed > 0) return Math.min(upperEndUs(bucket) / 1_000, this.#maxNs / 1e6);
+      if (passed >= rank && passed > 0)
+        return Math.min(bucketUpperBoundUs(bucket) / 1_000, this.#maxNs / 1e6);
     }
     return 0;
   }
@@ -62,14 +63,14 @@ export class Histogram {
   }
 }
 
-function bucketOf(us: number): number {
+function bucketIndex(us: number): number {
   if (us < bucketsPerDoubling) return Math.max(0, us);
-  const doubling = Math.min(doublings, Math.floor(Math.log2(us)) - 5);
+  const doubling = Math.min(doublingCount, Math.floor(Math.log2(us)) - 5);
   const within = Math.floor(us / 2 ** (doubling - 1)) - bucketsPerDoubling;
   return doubling * bucketsPerDoubling + Math.min(bucketsPerDoubling - 1, Math.max(0, within));
 }
 
-function upperEndUs(bucket: number): number {
+function bucketUpperBoundUs(bucket: number): number {
   if (bucket < bucketsPerDoubling) return bucket + 1;
   const doubling = Math.floor(bucket / bucketsPerDoubling);
   return (bucketsPerDoubling + (bucket % bucketsPerDoubling) + 1) * 2 ** (doubling - 1);

@@ -12,7 +12,7 @@ import { startShop } from "./main.ts";
 import { shopExitCode } from "./report.ts";
 import { formatShopReport } from "./report-text.ts";
 
-async function fake(t: TestContext, options: FakeOptions = {}): Promise<FakeService> {
+async function startTestService(t: TestContext, options: FakeOptions = {}): Promise<FakeService> {
   const service = await startFakeService(options);
   t.after(() => service.close());
   return service;
@@ -22,7 +22,7 @@ test("in session mode, a client looks items up, orders, and verifies each of its
   const {
     url,
     market: { orders },
-  } = await fake(t);
+  } = await startTestService(t);
   const report = await startShop({ url, clients: 3, iterations: 20, p: 1, sides: "buy" }).done;
   assert.equal(report.rounds, 60);
   assert.equal(report.requests.lookup?.count, 60);
@@ -35,14 +35,14 @@ test("in session mode, a client looks items up, orders, and verifies each of its
 });
 
 test("in session mode, a client that finds an item out of stock does not order it", async (t) => {
-  const { url } = await fake(t, { quantity: 0 });
+  const { url } = await startTestService(t, { quantity: 0 });
   const report = await startShop({ url, clients: 1, iterations: 5, p: 1 }).done;
   assert.equal(report.requests.lookup?.count, 5);
   assert.equal(report.requests.order, undefined);
 });
 
 test("`shop` counts orders refused for insufficient stock by their reason, and not as errors", async (t) => {
-  const { url } = await fake(t, { quantity: 2 });
+  const { url } = await startTestService(t, { quantity: 2 });
   const report = await startShop({
     url,
     clients: 1,
@@ -60,7 +60,7 @@ test("after the market refuses one sell order as not allowed, the simulated clie
   const {
     url,
     market: { orders },
-  } = await fake(t, { sides: ["buy"] });
+  } = await startTestService(t, { sides: ["buy"] });
   const report = await startShop({
     url,
     clients: 1,
@@ -77,7 +77,7 @@ test("two `shop` runs with the same seed place the same orders, and another seed
     const {
       url,
       market: { orders },
-    } = await fake(t);
+    } = await startTestService(t);
     await startShop({ url, clients: 1, iterations: 15, mode: "order", items: "zipf", seed }).done;
     return orders;
   };
@@ -94,7 +94,7 @@ for (const [fact, lie] of Object.entries({
   "lost order": () => undefined,
 })) {
   test(`\`shop\` reports a mismatch and exits with 3 if the service misreports an order: ${fact}`, async (t) => {
-    const { url } = await fake(t, { lie });
+    const { url } = await startTestService(t, { lie });
     const report = await startShop({ url, clients: 2, iterations: 5, p: 1, sides: "buy" }).done;
     assert(report.mismatchesTotal >= report.ordersPlaced);
     assert.equal(report.mismatches[0]?.what, "own-order");
@@ -105,14 +105,14 @@ for (const [fact, lie] of Object.entries({
 }
 
 test("the report of `shop` counts all mismatches, but prints only the first ten", async (t) => {
-  const { url } = await fake(t, { lie: () => undefined });
+  const { url } = await startTestService(t, { lie: () => undefined });
   const report = await startShop({ url, clients: 1, iterations: 20, p: 1 }).done;
   assert.match(formatShopReport(report), /WRONG: 2\d .*\n( {2}client 0: .*\n){10}.*--json lists more\)\n$/);
 });
 
 test("`shop` accepts that someone else has cancelled one of its orders, as long as the order's other fields are unchanged", async (t) => {
   const shopWith = async (changed: object): Promise<number> => {
-    const { url } = await fake(t, {
+    const { url } = await startTestService(t, {
       lie: (order) => ({
         ...order,
         status: "cancelled",
@@ -128,7 +128,7 @@ test("`shop` accepts that someone else has cancelled one of its orders, as long 
 });
 
 test("`shop` reports a stale read if a look-up shows an older log position than an acknowledged order", async (t) => {
-  const { url } = await fake(t, { readPosition: () => 1 });
+  const { url } = await startTestService(t, { readPosition: () => 1 });
   const report = await startShop({ url, clients: 1, iterations: 20, p: 1, sides: "buy", items: ["FishCo"] })
     .done;
   assert.equal(report.mismatches[0]?.what, "backward-read");
@@ -140,7 +140,7 @@ test("after a dropped connection, `shop` retries with the same idempotency key, 
   const {
     url,
     market: { orders },
-  } = await fake(t, {
+  } = await startTestService(t, {
     // Every third order loses its first reply.
     fault: ({ method, key }) =>
       method === "POST" && !keys.has(key) && keys.add(key).size % 3 === 0
@@ -163,7 +163,7 @@ test("after a dropped connection, `shop` retries with the same idempotency key, 
 });
 
 test("an order that gets only 504s until its deadline is reported as an error with an unknown outcome", async (t) => {
-  const { url } = await fake(t, {
+  const { url } = await startTestService(t, {
     fault: ({ method }) => (method === "POST" ? { kind: "status", status: 504 } : undefined),
   });
   const report = await startShop({ url, clients: 1, iterations: 2, mode: "order", deadlineMs: 400 }).done;
@@ -175,7 +175,7 @@ test("an order that gets only 504s until its deadline is reported as an error wi
 });
 
 test("a client stops verifying its orders after the first unanswered query", async (t) => {
-  const { url } = await fake(t, {
+  const { url } = await startTestService(t, {
     fault: ({ path }) => (/\/orders\/\d+$/.test(path) ? { kind: "status", status: 503 } : undefined),
   });
   const report = await startShop({ url, clients: 2, iterations: 30, mode: "order", deadlineMs: 100 }).done;
@@ -186,7 +186,7 @@ test("a client stops verifying its orders after the first unanswered query", asy
 
 test("stopping a `shop` run lets the pending orders finish before the run ends", async (t) => {
   let hang = true;
-  const { url, requests } = await fake(t, {
+  const { url, requests } = await startTestService(t, {
     fault: ({ method }) => (method === "POST" && hang ? { kind: "hang" } : undefined),
   });
   const running = startShop({ url, clients: 3, mode: "order", seconds: 600, quantity: { low: 1, high: 1 } });
@@ -202,7 +202,7 @@ test("in query mode, a client places ten orders and then only queries them", asy
   const {
     url,
     market: { orders },
-  } = await fake(t);
+  } = await startTestService(t);
   const report = await startShop({
     url,
     clients: 1,
@@ -216,7 +216,7 @@ test("in query mode, a client places ten orders and then only queries them", asy
 });
 
 test("`shop --record` fails with a clear message if the history file cannot be written", async (t) => {
-  const { url } = await fake(t);
+  const { url } = await startTestService(t);
   const record = join(tmpdir(), "no such folder", "history.jsonl");
   await assert.rejects(startShop({ url, record }).done, {
     name: "OperatingFailure",
@@ -225,7 +225,7 @@ test("`shop --record` fails with a clear message if the history file cannot be w
 });
 
 test("`shop --record` writes a header and one history line for each look-up, order and query", async (t) => {
-  const { url } = await fake(t);
+  const { url } = await startTestService(t);
   const folder = await mkdtemp(join(tmpdir(), "bazaar-shop-"));
   t.after(() => rm(folder, { recursive: true }));
   const record = join(folder, "history.jsonl");
@@ -244,7 +244,7 @@ test("`shop --record` writes a header and one history line for each look-up, ord
 
 test("in search mode, clients search by topic if items have topics, and otherwise by name", async (t) => {
   const paths = async (options: FakeOptions): Promise<ReadonlySet<string>> => {
-    const { url, requests } = await fake(t, options);
+    const { url, requests } = await startTestService(t, options);
     const report = await startShop({ url, clients: 1, iterations: 20, mode: "search" }).done;
     assert.equal(report.requests.search?.count, 20);
     assert.deepEqual(report.mismatches, []);
@@ -256,19 +256,19 @@ test("in search mode, clients search by topic if items have topics, and otherwis
 });
 
 test("`shop` reports a stale read if a search shows an older log position than an acknowledged order", async (t) => {
-  const { url } = await fake(t, { topics: ["sea"], listPosition: () => 1 });
+  const { url } = await startTestService(t, { topics: ["sea"], listPosition: () => 1 });
   const report = await startShop({ url, clients: 1, iterations: 40, mode: "mixed", p: 0.5 }).done;
   assert(report.mismatches.some(({ what }) => what === "backward-read"));
 });
 
 test("in mixed mode on a market with topics, clients send orders, look-ups and searches", async (t) => {
-  const { url } = await fake(t, { topics: ["sea", "land"] });
+  const { url } = await startTestService(t, { topics: ["sea", "land"] });
   const { requests } = await startShop({ url, clients: 2, iterations: 50, mode: "mixed", p: 0.5 }).done;
   assert(requests.order && requests.lookup && requests.search);
 });
 
 test("the report of `shop` shows latencies by request kind, the number of placed and refused orders, and the verdict", async (t) => {
-  const { url } = await fake(t);
+  const { url } = await startTestService(t);
   const text = formatShopReport(await startShop({ url, clients: 1, iterations: 20, p: 1 }).done);
   assert.match(text, /^1 client, mode session, seed 1: 20 rounds/);
   assert.match(text, /^lookup +20 /m);
@@ -277,7 +277,7 @@ test("the report of `shop` shows latencies by request kind, the number of placed
 });
 
 test("startShop rejects out-of-range options, and item names that the market does not have", async (t) => {
-  const { url } = await fake(t);
+  const { url } = await startTestService(t);
   assert.throws(() => startShop({ url, clients: 0, p: 2 }), /clients must be .*; p must be/);
   await assert.rejects(startShop({ url, items: ["NoCo"] }).done, /no item NoCo; it has FishCo, BoarCo/);
 });

@@ -5,17 +5,17 @@
 import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { monotonicNs } from "../../src/client/clock.ts";
-import type { Shop } from "./checked-client.ts";
-import { choicesOf } from "./choices.ts";
-import { defaultIterations, defaultShopOptions, type ShopOptions, shopOptionFaults } from "./options.ts";
+import type { ShopRunContext } from "./checked-client.ts";
+import { createRandomChoices } from "./choices.ts";
+import { defaultIterations, defaultShopOptions, findShopOptionErrors, type ShopOptions } from "./options.ts";
 import { Pacer } from "./pacer.ts";
-import type { Service } from "./port/service.ts";
-import { type ShopSnapshot, snapshotOf } from "./progress.ts";
-import { Recorder } from "./recorder.ts";
-import { reportOf, type ShopReport } from "./report.ts";
-import { openService, type Setup, setUp } from "./setup.ts";
+import type { ShopService } from "./port/service.ts";
+import { type ShopSnapshot, takeShopSnapshot } from "./progress.ts";
+import { HistoryRecorder } from "./recorder.ts";
+import { buildShopReport, type ShopReport } from "./report.ts";
+import { openService, prepareShopRun, type ShopSetup } from "./setup.ts";
 import { Shopper } from "./shopper.ts";
-import { Tally } from "./tally.ts";
+import { ShopTally } from "./tally.ts";
 
 /** A handle on a `bazaar shop` run in progress. */
 export interface RunningShop {
@@ -33,25 +33,29 @@ export interface RunningShop {
 /** Start a run. Missing options are taken from `defaultShopOptions`; invalid options throw a `RangeError`. */
 export function startShop(given: Partial<ShopOptions>): RunningShop {
   const options = { ...defaultShopOptions, ...given };
-  const faults = shopOptionFaults(options);
+  const faults = findShopOptionErrors(options);
   if (faults.length > 0) throw new RangeError(faults.join("; "));
-  const tally = new Tally();
+  const tally = new ShopTally();
   const stopping = new AbortController();
   // Lift the limit on listeners, because every client that waits for its turn listens to this signal.
   setMaxListeners(0, stopping.signal);
   return {
-    done: run(options, tally, stopping),
-    snapshot: () => snapshotOf(tally, monotonicNs()),
+    done: runShop(options, tally, stopping),
+    snapshot: () => takeShopSnapshot(tally, monotonicNs()),
     stop: () => stopping.abort(),
   };
 }
 
-async function run(options: ShopOptions, tally: Tally, stopping: AbortController): Promise<ShopReport> {
-  const setup = await setUp(options);
+async function runShop(
+  options: ShopOptions,
+  tally: ShopTally,
+  stopping: AbortController,
+): Promise<ShopReport> {
+  const setup = await prepareShopRun(options);
   const service = openService(options);
-  let recorder: Recorder | undefined;
+  let recorder: HistoryRecorder | undefined;
   try {
-    if (options.record !== undefined) recorder = await Recorder.create(options.record, setup.header);
+    if (options.record !== undefined) recorder = await HistoryRecorder.create(options.record, setup.header);
     const report = await runClients(options, tally, stopping, service, recorder, setup);
     await recorder?.close();
     recorder = undefined;
@@ -66,16 +70,16 @@ async function run(options: ShopOptions, tally: Tally, stopping: AbortController
 
 async function runClients(
   options: ShopOptions,
-  tally: Tally,
+  tally: ShopTally,
   stopping: AbortController,
-  service: Service,
-  recorder: Recorder | undefined,
-  { items }: Setup,
+  service: ShopService,
+  recorder: HistoryRecorder | undefined,
+  { items }: ShopSetup,
 ): Promise<ShopReport> {
   const clock = monotonicNs;
   const newKey = (): string => randomBytes(16).toString("hex");
   const [side, ...otherSides] = service.sides;
-  const shop: Shop = {
+  const shop: ShopRunContext = {
     options,
     service,
     items: new Map(items.map((item) => [item.name, item])),
@@ -88,7 +92,10 @@ async function runClients(
   };
   const names = items.map(({ name }) => name);
   const choices = (number: number) =>
-    choicesOf(options, number, names, { oneSide: () => shop.oneSide, quantityMax: service.quantityMax });
+    createRandomChoices(options, number, names, {
+      oneSide: () => shop.oneSide,
+      quantityMax: service.quantityMax,
+    });
   const shoppers = Array.from(
     { length: options.clients },
     (_, number) => new Shopper(shop, number, choices(number)),
@@ -104,9 +111,9 @@ async function runClients(
   } finally {
     clearTimeout(timer);
   }
-  tally.shopping = false;
+  tally.isShopping = false;
   if (options.verify === "all") await settleAllOrThrow(shoppers.map((shopper) => shopper.verifyAll()));
-  return reportOf(tally, service, options, seconds);
+  return buildShopReport(tally, service, options, seconds);
 }
 
 /** Waits for all promises, even after one has failed, and then rethrows the failure. */
@@ -128,11 +135,11 @@ async function runRounds(
   try {
     await shopper.prepare();
     for (let round = 0; round < most && !signal.aborted; round++) {
-      if (pacer !== undefined) await pacer.take(signal);
-      await shopper.round();
+      if (pacer !== undefined) await pacer.waitForSlot(signal);
+      await shopper.runIteration();
     }
   } catch (error) {
-    // `Pacer.take` rejects when the run is stopped. Any other error ends the whole run.
+    // `Pacer.waitForSlot` rejects when the run is stopped. Any other error ends the whole run.
     if (signal.aborted && error instanceof Error && error.name === "AbortError") return;
     stopping.abort();
     throw error;

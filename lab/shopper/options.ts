@@ -1,7 +1,7 @@
 /** Options of `bazaar shop`: a plain object that the command line, tests and benchmarks fill. */
 
 import type { DialectChoice } from "./dialects/all.ts";
-import type { Restock } from "./dialects/dialect.ts";
+import type { RestockRule } from "./dialects/dialect.ts";
 
 export type ShopMode = "session" | "mixed" | "search" | "lookup" | "order" | "query";
 
@@ -56,7 +56,7 @@ export interface ShopOptions {
    * The market's automatic restock rule, to be written into the recorded history. If `undefined`, the dialect's rule is
    * used, if it has one.
    */
-  readonly restock: Restock | undefined;
+  readonly restock: RestockRule | undefined;
   /** Time limit of a request, including all its retries. */
   readonly deadlineMs: number;
 }
@@ -86,7 +86,7 @@ export const defaultShopOptions: ShopOptions = {
 export const defaultIterations = 100;
 
 /** Validates the options of `bazaar shop`. Returns one message for each invalid option. */
-export function shopOptionFaults(options: ShopOptions): string[] {
+export function findShopOptionErrors(options: ShopOptions): string[] {
   const faults: string[] = [];
   const need = (condition: boolean, fault: string): void => {
     if (!condition) faults.push(fault);

@@ -3,17 +3,17 @@
  * is dropped.
  */
 import { assert } from "../../src/lib/assert.ts";
-import type { OwnOrder } from "./verify.ts";
+import type { AcknowledgedOrder } from "./verify.ts";
 
 export class OwnOrders {
-  readonly #max: number;
+  readonly #capacity: number;
   /** This array is used as a ring buffer once it is full. */
-  #orders: OwnOrder[] = [];
-  #oldest = 0;
+  #orders: AcknowledgedOrder[] = [];
+  #oldestIndex = 0;
 
   constructor(max: number) {
     assert(max >= 1, "a shopper remembers one order at least");
-    this.#max = max;
+    this.#capacity = max;
   }
 
   get count(): number {
@@ -21,7 +21,7 @@ export class OwnOrders {
   }
 
   /** Returns the order at an index below `count`. */
-  at(index: number): OwnOrder | undefined {
+  at(index: number): AcknowledgedOrder | undefined {
     return this.#orders[index];
   }
 
@@ -29,22 +29,22 @@ export class OwnOrders {
    * Adds an order. If the list was full, returns the oldest order, which was dropped and which the caller should verify
    * now.
    */
-  add(order: OwnOrder): OwnOrder | undefined {
-    if (this.#orders.length < this.#max) {
+  add(order: AcknowledgedOrder): AcknowledgedOrder | undefined {
+    if (this.#orders.length < this.#capacity) {
       this.#orders.push(order);
       return undefined;
     }
-    const forgotten = this.#orders[this.#oldest];
-    this.#orders[this.#oldest] = order;
-    this.#oldest = (this.#oldest + 1) % this.#max;
+    const forgotten = this.#orders[this.#oldestIndex];
+    this.#orders[this.#oldestIndex] = order;
+    this.#oldestIndex = (this.#oldestIndex + 1) % this.#capacity;
     return forgotten;
   }
 
   /** Remove and return all orders, the oldest first. */
-  takeAll(): readonly OwnOrder[] {
-    const all = [...this.#orders.slice(this.#oldest), ...this.#orders.slice(0, this.#oldest)];
+  takeAll(): readonly AcknowledgedOrder[] {
+    const all = [...this.#orders.slice(this.#oldestIndex), ...this.#orders.slice(0, this.#oldestIndex)];
     this.#orders = [];
-    this.#oldest = 0;
+    this.#oldestIndex = 0;
     return all;
   }
 }

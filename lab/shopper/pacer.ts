@@ -19,13 +19,13 @@ export class Pacer {
   /** Reserves the next time slot, and returns its time in nanoseconds. */
   reserve(nowNs: number): number {
     // Make up for a timer that fired a few milliseconds late, but not for a longer stall, which would cause a burst.
-    const at = Math.max(this.#nextNs, nowNs - Math.max(this.#intervalNs, lateMaxNs));
+    const at = Math.max(this.#nextNs, nowNs - Math.max(this.#intervalNs, maxCatchUpNs));
     this.#nextNs = at + this.#intervalNs;
     return at;
   }
 
   /** Waits until the caller's time slot has come. Rejects if `signal` is aborted. */
-  async take(signal: AbortSignal): Promise<void> {
+  async waitForSlot(signal: AbortSignal): Promise<void> {
     const now = this.#clock();
     const waitMs = (this.reserve(now) - now) / 1e6;
     if (waitMs > 0.5) await sleep(waitMs, undefined, { signal });
@@ -33,4 +33,4 @@ export class Pacer {
 }
 
 /** The longest lateness that the rate limiter makes up for by granting slots early, unless one interval is longer. */
-const lateMaxNs = 5e6;
+const maxCatchUpNs = 5e6;

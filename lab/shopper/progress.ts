@@ -1,5 +1,5 @@
 /** The progress line of `shop`. */
-import type { RequestKind, Tally } from "./tally.ts";
+import type { RequestKind, ShopTally } from "./tally.ts";
 import { requestKinds } from "./tally.ts";
 
 /** The counters of a `shop` run at one moment. */
@@ -12,8 +12,8 @@ export interface ShopSnapshot {
   readonly answers: Readonly<Record<RequestKind, { readonly count: number; readonly sumNs: number }>>;
 }
 
-export function snapshotOf(tally: Tally, atNs: number): ShopSnapshot {
-  const { shopping, rounds, placed, verified, latencies } = tally;
+export function takeShopSnapshot(tally: ShopTally, atNs: number): ShopSnapshot {
+  const { isShopping: shopping, rounds, placed, verified, latencies } = tally;
   const answersOf = (kind: RequestKind) => ({ count: latencies[kind].count, sumNs: latencies[kind].sumNs });
   const answers = {
     lookup: answersOf("lookup"),
@@ -41,15 +41,15 @@ export function progressLine(before: ShopSnapshot, now: ShopSnapshot): string {
   return `${formatInteger(now.placed)} orders placed, ${formatInteger(rate)} rounds a second; ${heard}`;
 }
 
-const everyMs = 1_000;
+const progressIntervalMs = 1_000;
 
 /** Print the progress line once a second until the returned function is called. */
-export function watchShop(snapshot: () => ShopSnapshot, tell: (line: string) => void): () => void {
+export function startProgressReports(snapshot: () => ShopSnapshot, tell: (line: string) => void): () => void {
   let before = snapshot();
   const timer = setInterval(() => {
     const now = snapshot();
     tell(progressLine(before, now));
     before = now;
-  }, everyMs);
+  }, progressIntervalMs);
   return () => clearInterval(timer);
 }

@@ -9,8 +9,8 @@ import type { ClientOptions } from "../../src/client/options.ts";
 import { Requester } from "../../src/client/requester.ts";
 import type { Order } from "../../src/client/types.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import type { ReportedOrder, Service, ShownItem } from "./port/service.ts";
-import { replyText } from "./reply-text.ts";
+import type { ReportedItem, ReportedOrder, ShopService } from "./port/service.ts";
+import { describeRequestAndReply } from "./reply-text.ts";
 
 /**
  * Flattens an order for comparison. It omits the order's secret, which only the first answer contains, and the nested
@@ -38,7 +38,10 @@ function toReportedOrder(order: Order): ReportedOrder {
 }
 
 /** Search by topic, or by name if the item has no topic. */
-function filterFor({ topic, name }: ShownItem): { readonly topic: string } | { readonly q: string } {
+function searchFilterForItem({
+  topic,
+  name,
+}: ReportedItem): { readonly topic: string } | { readonly q: string } {
   return topic === undefined ? { q: name } : { topic };
 }
 
@@ -46,20 +49,20 @@ function filterFor({ topic, name }: ShownItem): { readonly topic: string } | { r
  * Returns a failure whose message quotes the server's reply. At a server with a different API, the typed client tries
  * several paths and reports none of the replies, so this sends its first request again.
  */
-async function withReply(cause: ClientFailure, options: ClientOptions): Promise<ClientFailure> {
+async function failureQuotingReply(cause: ClientFailure, options: ClientOptions): Promise<ClientFailure> {
   const requester = new Requester(options);
   const request = requester.request("GET", "/-/items?limit=1");
   const { answer } = await requester.sender
     .send(request, { kind: "read" })
     .finally(() => requester.sender.close());
-  return new ClientFailure(cause.code, replyText(request, answer), {
+  return new ClientFailure(cause.code, describeRequestAndReply(request, answer), {
     definite: true,
     status: answer.status,
     cause,
   });
 }
 
-export function publicApi(options: ClientOptions): Service {
+export function createPublicApiService(options: ClientOptions): ShopService {
   const client = new BazaarClient(options);
   return {
     name: "the service",
@@ -71,14 +74,14 @@ export function publicApi(options: ClientOptions): Service {
     list: async () => {
       const { facts } = await client.items({ limit: 1 }).catch(async (error: unknown) => {
         throw error instanceof ClientFailure && error.code === "bad-reply"
-          ? await withReply(error, options)
+          ? await failureQuotingReply(error, options)
           : error;
       });
       return { items: await client.allItems(), positions: facts.position !== undefined };
     },
     item: (name) => client.item(name),
     search: async (item) => {
-      const { items, next, facts } = await client.items(filterFor(item));
+      const { items, next, facts } = await client.items(searchFilterForItem(item));
       return { items, complete: next === undefined, facts };
     },
     order: async (request, key) => {

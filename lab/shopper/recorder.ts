@@ -7,9 +7,9 @@ import { OperatingFailure } from "../../src/lib/failure.ts";
 import type { HistoryHeader, Operation } from "../check/history.ts";
 
 /** The history is written to disk once this many characters are buffered. */
-const chunkCharacters = 256 * 1024;
+const flushThresholdCharacters = 256 * 1024;
 /** If this many characters pile up while a write is in progress, callers of `add` must wait for it. */
-const waitingCharactersMax = 16 * 1024 * 1024;
+const maxBufferedCharacters = 16 * 1024 * 1024;
 
 type RequiredField = "client" | "op" | "start" | "end" | "status";
 type AllowUndefined<T> = { readonly [Field in keyof T]?: T[Field] | undefined };
@@ -27,11 +27,11 @@ function writeFailure(path: string, cause: unknown): OperatingFailure {
   return new OperatingFailure("storage", `The history cannot be written to ${path}: ${reason}.`, { cause });
 }
 
-export class Recorder {
+export class HistoryRecorder {
   readonly #path: string;
   readonly #file: FileHandle;
-  #waiting = "";
-  #writing: Promise<void> | undefined;
+  #buffer = "";
+  #writeInProgress: Promise<void> | undefined;
   #failure: OperatingFailure | undefined;
 
   private constructor(path: string, file: FileHandle) {
@@ -40,12 +40,12 @@ export class Recorder {
   }
 
   /** Creates the file. This and all other methods reject with an `OperatingFailure` if the file cannot be written. */
-  static async create(path: string, header: HistoryHeader): Promise<Recorder> {
+  static async create(path: string, header: HistoryHeader): Promise<HistoryRecorder> {
     const file = await open(path, "w").catch((error: unknown) => {
       throw writeFailure(path, error);
     });
-    const recorder = new Recorder(path, file);
-    recorder.#waiting = `${JSON.stringify(header)}\n`;
+    const recorder = new HistoryRecorder(path, file);
+    recorder.#buffer = `${JSON.stringify(header)}\n`;
     return recorder;
   }
 
@@ -54,19 +54,19 @@ export class Recorder {
    * if the file cannot be written; in that case the promise rejects.
    */
   add(operation: RecordedOperation): Promise<void> | undefined {
-    this.#waiting += `${JSON.stringify(operation)}\n`;
+    this.#buffer += `${JSON.stringify(operation)}\n`;
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    if (this.#waiting.length >= chunkCharacters && this.#writing === undefined) {
-      this.#writing = this.#write();
+    if (this.#buffer.length >= flushThresholdCharacters && this.#writeInProgress === undefined) {
+      this.#writeInProgress = this.#write();
     }
-    return this.#waiting.length > waitingCharactersMax ? this.#writing : undefined;
+    return this.#buffer.length > maxBufferedCharacters ? this.#writeInProgress : undefined;
   }
 
   async #write(): Promise<void> {
     try {
-      while (this.#waiting.length >= chunkCharacters) {
-        const chunk = this.#waiting;
-        this.#waiting = "";
+      while (this.#buffer.length >= flushThresholdCharacters) {
+        const chunk = this.#buffer;
+        this.#buffer = "";
         await this.#file.appendFile(chunk);
       }
     } catch (error) {
@@ -74,18 +74,18 @@ export class Recorder {
       // it.
       this.#failure = writeFailure(this.#path, error);
     } finally {
-      this.#writing = undefined;
+      this.#writeInProgress = undefined;
     }
   }
 
   async close(): Promise<void> {
     try {
-      await this.#writing;
+      await this.#writeInProgress;
       if (this.#failure !== undefined) throw this.#failure;
-      await this.#file.appendFile(this.#waiting).catch((error: unknown) => {
+      await this.#file.appendFile(this.#buffer).catch((error: unknown) => {
         throw writeFailure(this.#path, error);
       });
-      this.#waiting = "";
+      this.#buffer = "";
     } finally {
       await this.#file.close();
     }

@@ -1,5 +1,5 @@
 /** The report of `shop` as text: latencies, results of the orders, and the verdict. */
-import { printable } from "./reply-text.ts";
+import { replaceControlCharacters } from "./reply-text.ts";
 import { noOrderSucceeded, type ShopReport } from "./report.ts";
 
 export const formatInteger = (value: number): string => value.toLocaleString("en-US");
@@ -59,11 +59,11 @@ function retryLines(report: ShopReport): string[] {
 }
 
 /** The most errors or mismatches that the report lists. More would push the verdict off the screen. */
-const examplesMax = 10;
+const maxListedExamples = 10;
 
 function exampleLines(examples: readonly string[]): string[] {
-  const shown = examples.slice(0, examplesMax).map((example) => `  ${example}`);
-  return examples.length > examplesMax ? [...shown, "  … (--json lists more)"] : shown;
+  const shown = examples.slice(0, maxListedExamples).map((example) => `  ${example}`);
+  return examples.length > maxListedExamples ? [...shown, "  … (--json lists more)"] : shown;
 }
 
 function failureLines(report: ShopReport): string[] {
@@ -84,7 +84,7 @@ function failureLines(report: ShopReport): string[] {
   return lines;
 }
 
-const stockAdvice = {
+const stockCheckAdvice = {
   complete: "run `bazaar verify` on the recording",
   incomplete: "add --alone --record FILE, then run `bazaar verify FILE`",
   impossible: "`bazaar verify` needs order numbers for that",
@@ -94,7 +94,7 @@ const stockAdvice = {
  * Formats the "checked" and "not checked" lines, which tell the user what a run without mismatches has actually
  * verified.
  */
-function scopeLines(report: ShopReport): string[] {
+function verificationScopeLines(report: ShopReport): string[] {
   const { everyOrderQueried, ordersPlaced, ordersVerified, confirmationsCompared, positionsCompared } =
     report;
   const orders = everyOrderQueried
@@ -114,7 +114,7 @@ function scopeLines(report: ShopReport): string[] {
     positionsCompared > 0 &&
       `checked: ${formatCount(positionsCompared, "item read")}, none older than an earlier answer`,
     !everyOrderQueried && `not checked: ${unqueried}`,
-    `not checked: ${stock}; ${stockAdvice[report.recording]}`,
+    `not checked: ${stock}; ${stockCheckAdvice[report.recording]}`,
   ].filter((line) => line !== false);
 }
 
@@ -129,7 +129,7 @@ export function formatShopReport(report: ShopReport): string {
     ...orderLines(report),
     ...retryLines(report),
     ...failureLines(report),
-    ...(report.mismatchesTotal === 0 ? scopeLines(report) : []),
+    ...(report.mismatchesTotal === 0 ? verificationScopeLines(report) : []),
   ];
-  return `${lines.map(printable).join("\n")}\n`;
+  return `${lines.map(replaceControlCharacters).join("\n")}\n`;
 }

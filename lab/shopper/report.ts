@@ -1,9 +1,9 @@
 /** The report of a `shop` run, and its exit code. */
-import { dialectOf } from "./dialects/all.ts";
+import { resolveDialect } from "./dialects/all.ts";
 import type { LatencySummary } from "./histogram.ts";
 import type { ShopMode, ShopOptions } from "./options.ts";
-import { refusedWithPage, type Service } from "./port/service.ts";
-import { type Mismatch, type RequestKind, requestKinds, type Tally } from "./tally.ts";
+import { htmlPageRefusalReason, type ShopService } from "./port/service.ts";
+import { type Mismatch, type RequestKind, requestKinds, type ShopTally } from "./tally.ts";
 
 export interface ShopReport {
   /** The name of the other system's API that was used; absent for Bazaar's own. */
@@ -62,9 +62,9 @@ export interface ShopReport {
   readonly mismatchesTotal: number;
 }
 
-export function reportOf(
-  tally: Tally,
-  { counters, query, numbered }: Service,
+export function buildShopReport(
+  tally: ShopTally,
+  { counters, query, numbered }: ShopService,
   { dialect, mode, clients, seed, verify, record, alone }: ShopOptions,
   seconds: number,
 ): ShopReport {
@@ -74,7 +74,7 @@ export function reportOf(
     if (summary.count > 0) requests[kind] = summary;
   }
   return {
-    ...(dialect !== undefined && { dialect: dialectOf(dialect).name }),
+    ...(dialect !== undefined && { dialect: resolveDialect(dialect).name }),
     mode,
     clients,
     seed,
@@ -84,8 +84,8 @@ export function reportOf(
     requests,
     ordersPlaced: tally.placed,
     ordersRefused: Object.fromEntries(tally.refusals),
-    ordersReplayed: tally.replayed,
-    ordersUnknown: tally.unknown,
+    ordersReplayed: tally.replayedCount,
+    ordersUnknown: tally.unknownOutcomeCount,
     ordersVerified: tally.verified,
     everyOrderQueried: tally.placed > 0 && query !== undefined && verify === "all" && tally.errors === 0,
     confirmationsCompared: tally.confirmationsCompared,
@@ -101,7 +101,7 @@ export function reportOf(
     ordersResent: counters.ordersResent,
     errors: tally.errors,
     errorMessages: tally.errorMessages,
-    writeGapMs: tally.writeGapNs / 1e6,
+    writeGapMs: tally.longestOrderGapNs / 1e6,
     mismatches: tally.mismatches,
     mismatchesTotal: tally.mismatchesTotal,
   };
@@ -112,7 +112,7 @@ export function reportOf(
  * among placed orders are normal with another system's API.
  */
 export function noOrderSucceeded({ ordersPlaced, ordersUnknown, ordersRefused }: ShopReport): boolean {
-  return ordersPlaced === 0 && (ordersUnknown > 0 || refusedWithPage in ordersRefused);
+  return ordersPlaced === 0 && (ordersUnknown > 0 || htmlPageRefusalReason in ordersRefused);
 }
 
 /** The exit code of `bazaar shop`. */

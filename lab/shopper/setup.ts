@@ -1,51 +1,54 @@
 /** Prepares a run: connects to the service, lists its items, and checks that the options fit. */
 import { assert } from "../../src/lib/assert.ts";
 import type { HistoryHeader } from "../check/history.ts";
-import { dialectService } from "./dialect-service.ts";
-import { dialectOf } from "./dialects/all.ts";
+import { createDialectService } from "./dialect-service.ts";
+import { resolveDialect } from "./dialects/all.ts";
 import type { ShopOptions } from "./options.ts";
-import type { Listing, Service, ShownItem } from "./port/service.ts";
-import { publicApi } from "./public-api.ts";
+import type { ItemListing, ReportedItem, ShopService } from "./port/service.ts";
+import { createPublicApiService } from "./public-api.ts";
 
 /** Time limit for the first connection to the service. */
 const connectTimeoutMs = 5_000;
 /** The maximum number of item names listed in an error message. */
 const namesListedMax = 10;
 
-export interface Setup {
+export interface ShopSetup {
   /** The items to shop for, at least one. */
-  readonly items: readonly ShownItem[];
+  readonly items: readonly ReportedItem[];
   /** The header of the recorded history. */
   readonly header: HistoryHeader;
 }
 
-export function openService(options: ShopOptions, deadlineMs = options.deadlineMs): Service {
+export function openService(options: ShopOptions, deadlineMs = options.deadlineMs): ShopService {
   const { url, token, clients: connections, dialect } = options;
   const access = { url, connections, deadlineMs, ...(token !== undefined && { token }) };
-  return dialect === undefined ? publicApi(access) : dialectService(dialect, access);
+  return dialect === undefined ? createPublicApiService(access) : createDialectService(dialect, access);
 }
 
 /** Rejects with a `RangeError` if the options do not fit the service. */
-export async function setUp(options: ShopOptions): Promise<Setup> {
+export async function prepareShopRun(options: ShopOptions): Promise<ShopSetup> {
   const service = openService(options, Math.min(options.deadlineMs, connectTimeoutMs));
   try {
-    const fault = unsupportedOption(options, service);
+    const fault = findUnsupportedOption(options, service);
     if (fault !== undefined) throw new RangeError(fault);
     // Only a mapping file's items must all exist. A built-in dialect lists candidates, of which a server may have only
     // some.
     const mapped = typeof options.dialect === "object" ? options.dialect.items : undefined;
     const requested = typeof options.items === "string" ? mapped : options.items;
     const listing = await service.list(requested);
-    const chosen = chosenItems(requested, listing, service);
-    const items = options.record === undefined ? chosen : independentItems(chosen, requested !== undefined);
-    return { items, header: headerOf(options, items, listing) };
+    const chosen = selectItems(requested, listing, service);
+    const items = options.record === undefined ? chosen : withoutBundles(chosen, requested !== undefined);
+    return { items, header: buildHistoryHeader(options, items, listing) };
   } finally {
     service.close();
   }
 }
 
 /** The first option that this service does not support, with advice. */
-function unsupportedOption({ mode, record, sides }: ShopOptions, service: Service): string | undefined {
+function findUnsupportedOption(
+  { mode, record, sides }: ShopOptions,
+  service: ShopService,
+): string | undefined {
   const { name, search, query } = service;
   if (mode === "search" && search === undefined) return `${name} has no search; choose another mode`;
   if (mode === "query" && query === undefined) return `${name} has no order queries; choose another mode`;
@@ -56,11 +59,11 @@ function unsupportedOption({ mode, record, sides }: ShopOptions, service: Servic
   return undefined;
 }
 
-function chosenItems(
+function selectItems(
   requested: readonly string[] | undefined,
-  { items: listed, firstMissing }: Listing,
-  { name: service }: Service,
-): readonly ShownItem[] {
+  { items: listed, firstMissing }: ItemListing,
+  { name: service }: ShopService,
+): readonly ReportedItem[] {
   if (firstMissing !== undefined && (requested !== undefined || listed.length === 0))
     throw new RangeError(
       `an item was not found; check its name, and the path of look-ups in ${service}: ${firstMissing}`,
@@ -84,7 +87,7 @@ function chosenItems(
  * Removes bundles from the items of a recorded run, and throws if the user named one. A history does not say which
  * items share stock, so `bazaar verify` would mistake a bundle's sale for an error in its component's stock.
  */
-function independentItems(chosen: readonly ShownItem[], areNamed: boolean): readonly ShownItem[] {
+function withoutBundles(chosen: readonly ReportedItem[], areNamed: boolean): readonly ReportedItem[] {
   const items = chosen.filter(({ uses }) => uses === undefined);
   const bundle = chosen.find(({ uses }) => uses !== undefined);
   if (bundle === undefined || (items.length > 0 && !areNamed)) return items;
@@ -93,10 +96,10 @@ function independentItems(chosen: readonly ShownItem[], areNamed: boolean): read
   );
 }
 
-function headerOf(
-  { alone, dialect, restock = dialect && dialectOf(dialect).restock }: ShopOptions,
-  items: readonly ShownItem[],
-  { positions }: Listing,
+function buildHistoryHeader(
+  { alone, dialect, restock = dialect && resolveDialect(dialect).restock }: ShopOptions,
+  items: readonly ReportedItem[],
+  { positions }: ItemListing,
 ): HistoryHeader {
   const told = positions ? {} : { positions };
   if (!alone) return { complete: false, ...told };

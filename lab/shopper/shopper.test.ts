@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Shop } from "./checked-client.ts";
-import type { Choices } from "./choices.ts";
+import type { ShopRunContext } from "./checked-client.ts";
+import type { RandomChoices } from "./choices.ts";
 import { defaultShopOptions } from "./options.ts";
-import type { ReportedOrder, Service } from "./port/service.ts";
+import type { ReportedOrder, ShopService } from "./port/service.ts";
 import { Shopper } from "./shopper.ts";
-import { Tally } from "./tally.ts";
+import { ShopTally } from "./tally.ts";
 
-const facts = {
+const replyFacts = {
   status: 200,
   position: undefined,
   replayed: false,
@@ -20,22 +20,25 @@ const facts = {
 const item = { name: "FishCo", quantity: 1_000 };
 
 /** A fake shop that accepts every order, and records which order numbers were queried. */
-function shopOf(clients: number): { readonly shop: Shop; readonly queried: readonly number[] } {
+function createFakeShop(clients: number): {
+  readonly shop: ShopRunContext;
+  readonly queried: readonly number[];
+} {
   let placed = 0;
   const queried: number[] = [];
   const told = (number: number): ReportedOrder => ({ number, name: item.name });
-  const service: Partial<Service> = {
-    order: async () => ({ kind: "placed", order: told(placed++), facts }),
+  const service: Partial<ShopService> = {
+    order: async () => ({ kind: "placed", order: told(placed++), facts: replyFacts }),
     query: async (number) => {
       queried.push(number);
-      return { kind: "found", order: told(number), facts };
+      return { kind: "found", order: told(number), facts: replyFacts };
     },
   };
-  const shop: Shop = {
+  const shop: ShopRunContext = {
     options: { ...defaultShopOptions, clients, mode: "order" },
-    service: service as Service,
+    service: service as ShopService,
     items: new Map([[item.name, item]]),
-    tally: new Tally(),
+    tally: new ShopTally(),
     clock: () => 0,
     newKey: () => "key",
     seen: new Map(),
@@ -46,7 +49,7 @@ function shopOf(clients: number): { readonly shop: Shop; readonly queried: reado
 }
 
 /** Fixed choices for the test's client. `chance` is always false, so no order is picked for immediate verification. */
-const choices: Choices = {
+const fixedChoices: RandomChoices = {
   item: () => item.name,
   quantity: () => 1,
   side: () => "buy",
@@ -55,11 +58,11 @@ const choices: Choices = {
 };
 
 test("a shopper keeps a bounded number of orders in memory, and verifies each order exactly once", async () => {
-  const { shop, queried } = shopOf(4);
-  const shopper = new Shopper(shop, 0, choices, 40);
-  for (let i = 0; i < 10; i++) await shopper.round();
+  const { shop, queried } = createFakeShop(4);
+  const shopper = new Shopper(shop, 0, fixedChoices, 40);
+  for (let i = 0; i < 10; i++) await shopper.runIteration();
   assert.deepEqual(queried, []);
-  for (let i = 0; i < 90; i++) await shopper.round();
+  for (let i = 0; i < 90; i++) await shopper.runIteration();
   const oldest = Array.from({ length: 90 }, (_, i) => i);
   assert.deepEqual(queried, oldest, "all but the newest ten");
   await shopper.verifyAll();

@@ -3,31 +3,36 @@
  * verified them.
  */
 
-import { CheckedClient, type Shop } from "./checked-client.ts";
-import type { Choices } from "./choices.ts";
+import { CheckedClient, type ShopRunContext } from "./checked-client.ts";
+import type { RandomChoices } from "./choices.ts";
 import { OwnOrders } from "./own-orders.ts";
 
 /**
  * The maximum number of unverified orders of all clients together, about 50 MB. Above this limit each new order causes
  * the oldest one to be verified immediately, so that ordering never pauses.
  */
-const ownOrdersMax = 200_000;
+const maxUnverifiedOrders = 200_000;
 /** On average, one in this many orders is queried and verified right after it is placed. */
-const sampleEvery = 16;
+const immediateVerificationOneIn = 16;
 /** In query mode, how many orders each client places first, so that it has some to query. */
 const ordersBeforeQueries = 10;
 
 export class Shopper {
-  readonly #shop: Shop;
-  readonly #choices: Choices;
+  readonly #shop: ShopRunContext;
+  readonly #choices: RandomChoices;
   readonly #client: CheckedClient;
-  readonly #own: OwnOrders;
+  readonly #unverifiedOrders: OwnOrders;
 
-  constructor(shop: Shop, number: number, choices: Choices, remembered = ownOrdersMax) {
+  constructor(
+    shop: ShopRunContext,
+    number: number,
+    choices: RandomChoices,
+    remembered = maxUnverifiedOrders,
+  ) {
     this.#shop = shop;
     this.#choices = choices;
     this.#client = new CheckedClient(shop, number);
-    this.#own = new OwnOrders(Math.ceil(remembered / shop.options.clients));
+    this.#unverifiedOrders = new OwnOrders(Math.ceil(remembered / shop.options.clients));
   }
 
   /** In query mode, places the initial orders. Called once, before the first iteration. */
@@ -36,7 +41,7 @@ export class Shopper {
     for (let i = 0; i < ordersBeforeQueries; i++) await this.#order(this.#choices.item());
   }
 
-  async round(): Promise<void> {
+  async runIteration(): Promise<void> {
     const { options, tally } = this.#shop;
     const name = this.#choices.item();
     switch (options.mode) {
@@ -60,9 +65,9 @@ export class Shopper {
         await this.#order(name);
         break;
       case "query": {
-        const own = this.#own.at(this.#choices.below(Math.max(1, this.#own.count)));
+        const own = this.#unverifiedOrders.at(this.#choices.below(Math.max(1, this.#unverifiedOrders.count)));
         if (own === undefined) await this.#order(name);
-        else await this.#client.verify(own);
+        else await this.#client.verifyOrder(own);
         break;
       }
     }
@@ -74,7 +79,7 @@ export class Shopper {
    * gets no answer.
    */
   async verifyAll(): Promise<void> {
-    for (const own of this.#own.takeAll()) if (!(await this.#client.verify(own))) break;
+    for (const own of this.#unverifiedOrders.takeAll()) if (!(await this.#client.verifyOrder(own))) break;
   }
 
   /** Reads an item: by a look-up or, half of the time if the item has a topic, by a search. */
@@ -92,12 +97,12 @@ export class Shopper {
   async #order(name: string): Promise<void> {
     const { mode, verify } = this.#shop.options;
     const request = { name, quantity: this.#choices.quantity(), type: this.#choices.side() };
-    const sampled = this.#choices.chance(1 / sampleEvery);
+    const sampled = this.#choices.chance(1 / immediateVerificationOneIn);
     const own = await this.#client.order(request);
     if (own === undefined) return;
-    if (sampled) await this.#client.verify(own);
+    if (sampled) await this.#client.verifyOrder(own);
     if (verify === "sample" && mode !== "query") return;
-    const forgotten = this.#own.add(own);
-    if (forgotten !== undefined) await this.#client.verify(forgotten);
+    const forgotten = this.#unverifiedOrders.add(own);
+    if (forgotten !== undefined) await this.#client.verifyOrder(forgotten);
   }
 }

@@ -23,7 +23,7 @@ const errorMessagesMax = 20;
  */
 const recentNumbersMax = 2 ** 16;
 
-export class Tally {
+export class ShopTally {
   readonly latencies = {
     lookup: new Histogram(),
     search: new Histogram(),
@@ -37,8 +37,8 @@ export class Tally {
   errors = 0;
   placed = 0;
   /** The number of orders whose retry got the stored reply of an earlier attempt with the same idempotency key. */
-  replayed = 0;
-  unknown = 0;
+  replayedCount = 0;
+  unknownOutcomeCount = 0;
   verified = 0;
   /** The number of confirmations that echoed some field of their request, and so could be compared with it. */
   confirmationsCompared = 0;
@@ -52,36 +52,36 @@ export class Tally {
   rounds = 0;
   ordersInFlight = 0;
   /** True while the clients are shopping; false during the final verification of their orders. */
-  shopping = true;
-  writeGapNs = 0;
+  isShopping = true;
+  longestOrderGapNs = 0;
   #lastPlacedNs: number | undefined;
   readonly #recentNumbers = new Map<number, number>();
 
   /** Notes the number of a placed order. Returns false if an earlier order had it too. */
-  addNumber(number: number): boolean {
+  recordOrderNumber(number: number): boolean {
     const slot = number % recentNumbersMax;
     const isNew = this.#recentNumbers.get(slot) !== number;
     this.#recentNumbers.set(slot, number);
     return isNew;
   }
 
-  placedAt(ns: number): void {
+  recordPlacedOrder(ns: number): void {
     this.placed++;
     if (this.#lastPlacedNs !== undefined)
-      this.writeGapNs = Math.max(this.writeGapNs, ns - this.#lastPlacedNs);
+      this.longestOrderGapNs = Math.max(this.longestOrderGapNs, ns - this.#lastPlacedNs);
     this.#lastPlacedNs = ns;
   }
 
-  refused(reason: string): void {
+  recordRefusal(reason: string): void {
     this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1);
   }
 
-  mismatch(mismatch: Mismatch): void {
+  recordMismatch(mismatch: Mismatch): void {
     this.mismatchesTotal++;
     if (this.mismatches.length < mismatchesMax) this.mismatches.push(mismatch);
   }
 
-  error(message: string): void {
+  recordError(message: string): void {
     this.errors++;
     if (this.errorMessages.length < errorMessagesMax) this.errorMessages.push(message);
   }

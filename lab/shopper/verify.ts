@@ -1,8 +1,8 @@
 /** Pure functions that compare an order, as the service reports it, with the request and with earlier answers. */
-import type { OrderRequest, ReportedOrder, ShownItem } from "./port/service.ts";
+import type { OrderRequest, ReportedItem, ReportedOrder } from "./port/service.ts";
 
 /** An acknowledged order: the request and its confirmation. */
-export interface OwnOrder extends ReportedOrder {
+export interface AcknowledgedOrder extends ReportedOrder {
   readonly number: number;
 }
 
@@ -13,7 +13,7 @@ export interface Difference {
 }
 
 /** Lists the fields that both orders have, but with different values. */
-export function differences(expected: ReportedOrder, got: ReportedOrder): Difference[] {
+export function findDifferingFields(expected: ReportedOrder, got: ReportedOrder): Difference[] {
   return Object.keys(expected)
     .filter((fact) => fact in got && expected[fact] !== got[fact])
     .map((fact) => ({ fact, expected: expected[fact], got: got[fact] }));
@@ -27,7 +27,7 @@ export function withoutStatus({ status: _, cancelledAt: __, ...agreed }: Reporte
 /** Returns the fields that the confirmation of `request` must have. `item` is the ordered item, if known. */
 export function expectedConfirmation(
   request: OrderRequest,
-  item: ShownItem | undefined,
+  item: ReportedItem | undefined,
   { priceMinor }: ReportedOrder,
 ): ReportedOrder {
   const { name, quantity, type: side } = request;

@@ -9,30 +9,36 @@ import { byDepth } from "../../src/lib/depth.test-support.ts";
 import type { Recording } from "../check/history.ts";
 import { formatVerdict, verifyHistory } from "../check/main.ts";
 import { firstSeed } from "../check/random-history.test-support.ts";
-import { formatSearch, isAsExpected, type Proof, searchViolations } from "./course-search.ts";
+import {
+  formatSearch,
+  isExpectedSearchResult,
+  searchViolations,
+  type ViolationProof,
+} from "./course-search.ts";
 import { runTasks } from "./runner.ts";
 
-const seconds = 20;
+const simulatedSeconds = 20;
 
-const kindsOf = (proofs: readonly Proof[]) => proofs.map(({ kind }) => kind);
+const violationKinds = (proofs: readonly ViolationProof[]) => proofs.map(({ kind }) => kind);
 
-async function verdictOn({ header, operations }: Recording) {
+async function verifyRecording({ header, operations }: Recording) {
   const text = [header, ...operations].map((line) => `${JSON.stringify(line)}\n`).join("");
   return await verifyHistory(Readable.from([text]));
 }
 
 test("simulating the unsafe course protocol finds lost orders, doubled orders and stock taken without an order", async (t) => {
   const from = firstSeed();
-  const options = { from, seeds: 400, seconds, faults: true, workers: 1 };
+  const options = { from, seeds: 400, seconds: simulatedSeconds, faults: true, workers: 1 };
   const result = await searchViolations(options);
   const { proofs, missing, histories, rejected } = result;
   t.diagnostic(`seeds from ${from}: ${proofs.map((one) => `${one.kind} ${one.histories}`).join(", ")}`);
   assert.deepEqual(missing, [], `seeds from ${from}`);
-  assert.ok(isAsExpected(result, options));
-  for (const kind of ["lost", "doubled", "unrecorded"] as const) assert.ok(kindsOf(proofs).includes(kind));
+  assert.ok(isExpectedSearchResult(result, options));
+  for (const kind of ["lost", "doubled", "unrecorded"] as const)
+    assert.ok(violationKinds(proofs).includes(kind));
   assert.ok(rejected > 0 && rejected <= histories);
   for (const { kind, seed, recording } of proofs) {
-    const result = await verdictOn(recording);
+    const result = await verifyRecording(recording);
     assert.equal(result.kind, "illegal", `${kind}, seed ${seed}: ${formatVerdict(result)}`);
   }
   assert.match(formatSearch(result, options), /VIOLATIONS FOUND, as expected/);
@@ -53,14 +59,14 @@ test("the unsafe course protocol loses orders or stock only under crashes that i
     /--fault-model assumed\n.* 0 {2}lost\n/s,
   );
   const crashes = await searchViolations({ ...options, seeds: 10, model: "crashes" });
-  assert.ok(kindsOf(crashes.proofs).includes("unrecorded"));
+  assert.ok(violationKinds(crashes.proofs).includes("unrecorded"));
 });
 
 test("simulating the course protocol with the same seed gives the same result in another process", async () => {
   const from = firstSeed();
   const once = async (): Promise<readonly string[]> => {
     const told: string[] = [];
-    const task = { ms: seconds * 1_000, faults: true, traced: false, log: "course" } as const;
+    const task = { ms: simulatedSeconds * 1_000, faults: true, traced: false, log: "course" } as const;
     await runTasks({
       tasks: byDepth([0], [0], [0, 1, 2, 3]).map((i) => ({ ...task, seed: from + i })),
       workers: 1,
@@ -75,24 +81,24 @@ test("simulating the course protocol with the same seed gives the same result in
 });
 
 test("without faults and concurrency, the published protocol's histories are accepted", async () => {
-  const options = { from: firstSeed(), seeds: 10, seconds, faults: false, workers: 1 };
+  const options = { from: firstSeed(), seeds: 10, seconds: simulatedSeconds, faults: false, workers: 1 };
   const result = await searchViolations(options);
   const { histories, rejected, operations, missing } = result;
   assert.deepEqual({ histories, rejected, missing }, { histories: 10, rejected: 0, missing: [] });
   assert.ok(operations > 10 * 22, "every order, and more");
-  assert.ok(isAsExpected(result, options));
+  assert.ok(isExpectedSearchResult(result, options));
 });
 
 test("the search for the course protocol's violations fails if it misses an expected kind, or if it rejects a run without faults", () => {
   const none = { histories: 1, rejected: 1, operations: 1, counts: {}, proofs: [], realSeconds: 1 };
-  const options = { from: 1, seeds: 1, seconds };
+  const options = { from: 1, seeds: 1, seconds: simulatedSeconds };
   const underFaults = { ...options, faults: true };
-  assert.ok(!isAsExpected({ ...none, missing: ["lost"] }, underFaults));
+  assert.ok(!isExpectedSearchResult({ ...none, missing: ["lost"] }, underFaults));
   assert.match(
     formatSearch({ ...none, missing: ["lost"] }, underFaults),
     /NOT FOUND: lost.*\n.*\nINCOMPLETE: no history shows lost/,
   );
   const undisturbed = { ...options, faults: false };
-  assert.ok(!isAsExpected({ ...none, missing: [] }, undisturbed));
+  assert.ok(!isExpectedSearchResult({ ...none, missing: [] }, undisturbed));
   assert.match(formatSearch({ ...none, missing: [] }, undisturbed), /REJECTED, although/);
 });

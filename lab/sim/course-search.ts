@@ -5,7 +5,7 @@
  */
 import type { Recording } from "../check/history.ts";
 import { runTasks } from "./runner.ts";
-import { formatViolation, type ViolationKind, violations } from "./world/course-violations.ts";
+import { formatViolation, type ViolationKind, violationDescriptions } from "./world/course-violations.ts";
 import { type FaultModel, faultModels, type Task, type TaskResult } from "./world/task.ts";
 
 export interface ViolationSearchOptions {
@@ -23,7 +23,7 @@ export interface ViolationSearchOptions {
 }
 
 /** A violation that a history proves. */
-export interface Proof {
+export interface ViolationProof {
   readonly kind: ViolationKind;
   /** The first seed that proves the violation. */
   readonly seed: number;
@@ -44,7 +44,7 @@ export interface ViolationSearch {
    * histories that prove none of the known kinds.
    */
   readonly counts: Readonly<Partial<Record<ViolationKind | "other", number>>>;
-  readonly proofs: readonly Proof[];
+  readonly proofs: readonly ViolationProof[];
   /** Expected kinds that were not found. */
   readonly missing: readonly ViolationKind[];
   readonly realSeconds: number;
@@ -61,12 +61,16 @@ function replayCommand(seed: number, { seconds, faults, model }: ViolationSearch
   return `npm run bazaar -- sim --log course --seed ${seed} --seconds ${seconds}${faults ? modelFlag : " --no-faults"}`;
 }
 
-function taskOf(seed: number, { seconds, faults, model }: ViolationSearchOptions, traced: boolean): Task {
+function taskForSeed(
+  seed: number,
+  { seconds, faults, model }: ViolationSearchOptions,
+  traced: boolean,
+): Task {
   return { seed, ms: seconds * 1_000, faults, traced, log: "course", model };
 }
 
-function* tasksOf(options: ViolationSearchOptions): Generator<Task> {
-  for (let i = 0; i < options.seeds; i++) yield taskOf(options.from + i, options, false);
+function* tasksForAllSeeds(options: ViolationSearchOptions): Generator<Task> {
+  for (let i = 0; i < options.seeds; i++) yield taskForSeed(options.from + i, options, false);
 }
 
 /**
@@ -77,7 +81,7 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
   const began = performance.now();
   const { from, faults, model, workers } = options;
   const counts: Partial<Record<ViolationKind | "other", number>> = {};
-  const proofs = new Map<ViolationKind, Proof>();
+  const proofs = new Map<ViolationKind, ViolationProof>();
   const sums = { histories: 0, rejected: 0, operations: 0 };
   let failure: string | undefined;
   const answered = (answer: TaskResult): boolean => {
@@ -109,22 +113,22 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
     return model === undefined && requiredViolations.every((kind) => proofs.has(kind));
   };
   const limits = { limitMs: historyLimitMs, ...(workers !== undefined && { workers }) };
-  await runTasks({ tasks: tasksOf(options), ...limits, answered });
+  await runTasks({ tasks: tasksForAllSeeds(options), ...limits, answered });
   if (failure !== undefined) throw new Error(failure);
   return {
     ...sums,
     counts,
-    proofs: kindsOf(violations).flatMap((kind) => proofs.get(kind) ?? []),
+    proofs: typedKeys(violationDescriptions).flatMap((kind) => proofs.get(kind) ?? []),
     missing: faults && model === undefined ? requiredViolations.filter((kind) => !proofs.has(kind)) : [],
     realSeconds: (performance.now() - began) / 1_000,
   };
 }
 
-const kindsOf = <Kind extends string>(table: Readonly<Record<Kind, string>>): readonly Kind[] =>
+const typedKeys = <Kind extends string>(table: Readonly<Record<Kind, string>>): readonly Kind[] =>
   Object.keys(table) as Kind[];
 
 /** Whether the result is as expected: violations with faults, none without. */
-export function isAsExpected(
+export function isExpectedSearchResult(
   { missing, rejected }: ViolationSearch,
   { faults }: ViolationSearchOptions,
 ): boolean {
@@ -141,7 +145,7 @@ export async function replayCourse(options: ViolationSearchOptions): Promise<boo
     else console.log(`seed ${seed}: REJECTED\n${answer.message}`);
     return true;
   };
-  await runTasks({ tasks: [taskOf(options.from, options, true)], workers: 1, answered });
+  await runTasks({ tasks: [taskForSeed(options.from, options, true)], workers: 1, answered });
   return rejected === options.faults;
 }
 
@@ -155,18 +159,18 @@ export function formatSearch(result: ViolationSearch, options: ViolationSearchOp
   const sums = `${histories} histories, ${operations} operations, ${rejected} histories rejected, ${realSeconds.toFixed(1)} s`;
   return [
     ...told,
-    ...missing.map((kind) => `NOT FOUND: ${kind}: ${violations[kind]}`),
+    ...missing.map((kind) => `NOT FOUND: ${kind}: ${violationDescriptions[kind]}`),
     sums,
-    verdictOf(result, options),
+    formatConclusion(result, options),
   ].join("\n");
 }
 
-function verdictOf(
+function formatConclusion(
   { missing, rejected, counts }: ViolationSearch,
   { faults, model }: ViolationSearchOptions,
 ): string {
   if (model !== undefined) {
-    const rows = [...kindsOf(violations), "other" as const].map(
+    const rows = [...typedKeys(violationDescriptions), "other" as const].map(
       (kind) => `${String(counts[kind] ?? 0).padStart(7)}  ${kind}`,
     );
     return [`Histories with each violation, if ${faultModels[model]}:`, ...rows].join("\n");

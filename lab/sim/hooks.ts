@@ -15,33 +15,34 @@ import {
   withSimulatedClock,
 } from "./substitutions.ts";
 
-const mutant = process.env.BAZAAR_SIM_MUTANT;
+const mutantName = process.env.BAZAAR_SIM_MUTANT;
 /**
  * Inserts the selected deliberate bug into source text. mutants.ts is imported only if needed, because the installed
  * package does not contain it.
  */
-const mutate = mutant === undefined ? undefined : (await import("./mutants.ts")).mutatorFor(mutant);
+const applyMutant =
+  mutantName === undefined ? undefined : (await import("./mutants.ts")).mutatorFor(mutantName);
 
-const format = import.meta.url.endsWith(".ts") ? "module-typescript" : "module";
+const moduleFormat = import.meta.url.endsWith(".ts") ? "module-typescript" : "module";
 
 registerHooks({
   resolve(specifier, context, next) {
     if (productionPathOf(context.parentURL) === undefined) return next(specifier, context);
     const other = replacedPackages[specifier];
-    if (other !== undefined) return { url: other, format, shortCircuit: true };
+    if (other !== undefined) return { url: other, format: moduleFormat, shortCircuit: true };
     if (isBuiltin(specifier) && !deterministicModules.has(specifier)) {
       throw new Error(`${context.parentURL} imports ${specifier}, which the simulator does not replace`);
     }
     const resolved = next(specifier, context);
     const file = productionPathOf(resolved.url);
     const url = file === undefined ? undefined : replacedFiles[file];
-    return url === undefined ? resolved : { url, format, shortCircuit: true };
+    return url === undefined ? resolved : { url, format: moduleFormat, shortCircuit: true };
   },
   load(url, context, next) {
     const file = productionPathOf(url);
     const loaded = next(url, context);
     if (file === undefined || loaded.source === undefined || loaded.source === null) return loaded;
     const text = typeof loaded.source === "string" ? loaded.source : new TextDecoder().decode(loaded.source);
-    return { ...loaded, source: withSimulatedClock(file, mutate?.(file, text) ?? text) };
+    return { ...loaded, source: withSimulatedClock(file, applyMutant?.(file, text) ?? text) };
   },
 });

@@ -29,7 +29,7 @@ export interface SimulateOptions {
   readonly json: boolean;
 }
 
-export interface Failure {
+export interface SeedFailure {
   readonly seed: number;
   readonly message: string;
   /** The command that replays the failed history. */
@@ -47,7 +47,7 @@ export interface SimReport {
   readonly longestGapMs: number;
   /** The number of seeds that were run twice to check determinism. Both runs must give the same trace hash. */
   readonly replayed: number;
-  readonly failures: readonly Failure[];
+  readonly failures: readonly SeedFailure[];
   /** How often each fault was injected and each state was reached. */
   readonly situations: Readonly<Record<string, number>>;
   /** Faults and states that never occurred. After many histories with faults, any entry here fails the run. */
@@ -66,7 +66,7 @@ const historiesForFullCoverage = 200;
  */
 const historyLimitMs = 600_000;
 /** One history in this many is run twice, and must give exactly the same result. */
-const replayEvery = 50;
+const determinismCheckEvery = 50;
 
 function replayCommand(seed: number, { seconds, faults, hasEngine }: SimulateOptions): string {
   const log = hasEngine === true ? " --log engine" : "";
@@ -77,14 +77,14 @@ function replayCommand(seed: number, { seconds, faults, hasEngine }: SimulateOpt
  * Yields a task for each consecutive seed, until `seeds` are done or the time `endsAt` has come. Some seeds are yielded
  * twice, to check determinism.
  */
-function* tasksOf(options: SimulateOptions, endsAt: number): Generator<Task> {
+function* generateTasks(options: SimulateOptions, endsAt: number): Generator<Task> {
   const { from, seeds, seconds, faults, minutes } = options;
   const log = options.hasEngine === true ? ({ log: "engine" } as const) : {};
   const count = minutes === undefined ? seeds : Number.POSITIVE_INFINITY;
   for (let i = 0; i < count && performance.now() < endsAt; i++) {
     const task: Task = { seed: from + i, ms: seconds * 1_000, faults, traced: false, ...log };
     yield task;
-    if (i % replayEvery === 0) yield task;
+    if (i % determinismCheckEvery === 0) yield task;
   }
 }
 
@@ -101,12 +101,12 @@ function saveHistory(
 /** Run all histories. `onFailure` is called for each failure as it occurs. */
 export async function simulate(
   options: SimulateOptions,
-  onFailure: (failure: Failure) => void,
+  onFailure: (failure: SeedFailure) => void,
 ): Promise<SimReport> {
   const began = performance.now();
   const endsAt = options.minutes === undefined ? Number.POSITIVE_INFINITY : began + options.minutes * 60_000;
   const coverage = new Coverage("market");
-  const failures: Failure[] = [];
+  const failures: SeedFailure[] = [];
   /** The result of each seed: its trace hash, or the error. */
   const outcomes = new Map<number, string>();
   const sums = { steps: 0, operations: 0, orders: 0, longestGapMs: 0, replayed: 0 };
@@ -146,7 +146,7 @@ export async function simulate(
   };
   const { workers } = options;
   await runTasks({
-    tasks: tasksOf(options, endsAt),
+    tasks: generateTasks(options, endsAt),
     ...(workers !== undefined && { workers }),
     limitMs: historyLimitMs,
     answered,
@@ -158,13 +158,13 @@ export async function simulate(
     ...sums,
     failures,
     situations: Object.fromEntries(coverage.counts),
-    missing: options.faults && histories >= historiesForFullCoverage ? coverage.missing : [],
+    missing: options.faults && histories >= historiesForFullCoverage ? coverage.unreachedSituations : [],
     realSeconds: (performance.now() - began) / 1_000,
   };
 }
 
 /** Runs one seed and prints its trace. Returns whether the run violated no guarantee. */
-export async function replay(options: SimulateOptions, seed: number): Promise<boolean> {
+export async function replaySeed(options: SimulateOptions, seed: number): Promise<boolean> {
   let fine = false;
   const task: Task = {
     seed,

@@ -5,8 +5,8 @@
 import { readFileSync } from "node:fs";
 import { hasMailOrderShop } from "../features/fulfillments/simulation.ts";
 import { sellsScarceGoods } from "../features/waiting-room/simulation.ts";
-import { overtakesOrders } from "./market/overtaken-orders.ts";
-import { applyMutant, editsOf, type Mutant } from "./mutant.ts";
+import { hasOvertakenOrders } from "./market/overtaken-orders.ts";
+import { applyMutant, type Mutant, mutantEdits } from "./mutant.ts";
 import { mutantNamed } from "./mutants.ts";
 import { runTasks } from "./runner.ts";
 import type { Task, TaskResult } from "./world/task.ts";
@@ -21,7 +21,7 @@ export interface HuntOptions {
   readonly workers?: number;
 }
 
-export interface Hunt {
+export interface HuntResult {
   /** Seeds that were run, the failing one included. */
   readonly seeds: number;
   readonly caught: { readonly seed: number; readonly by: string } | undefined;
@@ -35,13 +35,13 @@ const historyLimitMs = 300_000;
  * Yields a task for each seed that can expose the mutant. It skips seeds that lack the scenario which the mutant needs,
  * and selects the external log engine if the mutant needs that.
  */
-function* tasksOf({ from, seeds, seconds }: HuntOptions, mutant: string | undefined): Generator<Task> {
+function* tasksForMutant({ from, seeds, seconds }: HuntOptions, mutant: string | undefined): Generator<Task> {
   const { needsEngine, needsScarceGoods, needsOvertakenOrders, needsShipping }: Partial<Mutant> =
     mutant === undefined ? {} : mutantNamed(mutant);
   const log = needsEngine ? ({ log: "engine" } as const) : {};
   for (let seed = from; seed < from + seeds; seed++) {
     if (needsShipping && !hasMailOrderShop(seed)) continue;
-    if ((!needsScarceGoods || sellsScarceGoods(seed)) && (!needsOvertakenOrders || overtakesOrders(seed)))
+    if ((!needsScarceGoods || sellsScarceGoods(seed)) && (!needsOvertakenOrders || hasOvertakenOrders(seed)))
       yield { seed, ms: seconds * 1_000, faults: true, traced: false, ...log };
   }
 }
@@ -50,9 +50,9 @@ function* tasksOf({ from, seeds, seconds }: HuntOptions, mutant: string | undefi
  * Returns the source of each file that a mutant changes, with the bug inserted. Throws unless each text to replace
  * occurs exactly once.
  */
-export function changedTexts(name: string): readonly string[] {
+export function mutatedSources(name: string): readonly string[] {
   const mutant = mutantNamed(name);
-  return editsOf(mutant).map(({ file }) =>
+  return mutantEdits(mutant).map(({ file }) =>
     applyMutant(mutant, file, readFileSync(new URL(`../../src/${file}`, import.meta.url), "utf8")),
   );
 }
@@ -61,11 +61,11 @@ export function changedTexts(name: string): readonly string[] {
  * Simulates one seed after another with the named mutant, until one run detects it. If `mutant` is `undefined`, it runs
  * the unchanged code.
  */
-export async function hunt(mutant: string | undefined, options: HuntOptions): Promise<Hunt> {
+export async function huntMutant(mutant: string | undefined, options: HuntOptions): Promise<HuntResult> {
   // First verify that the mutant still applies to the source. Otherwise every worker would crash, and that would look
   // like a detection.
-  if (mutant !== undefined) changedTexts(mutant);
-  let caught: Hunt["caught"];
+  if (mutant !== undefined) mutatedSources(mutant);
+  let caught: HuntResult["caught"];
   let done = 0;
   let cpuMs = 0;
   const answered = (answer: TaskResult): boolean => {
@@ -73,14 +73,14 @@ export async function hunt(mutant: string | undefined, options: HuntOptions): Pr
     cpuMs += answer.cpuMs;
     // Workers finish out of order: the lowest seed counts, not the first answer.
     if (answer.kind === "broken" && (caught === undefined || answer.seed < caught.seed)) {
-      caught = { seed: answer.seed, by: firstLine(answer.message) };
+      caught = { seed: answer.seed, by: firstInformativeLine(answer.message) };
     }
     return caught !== undefined;
   };
   try {
     const { workers } = options;
     await runTasks({
-      tasks: tasksOf(options, mutant),
+      tasks: tasksForMutant(options, mutant),
       limitMs: historyLimitMs,
       answered,
       ...(mutant !== undefined && { mutant }),
@@ -88,7 +88,7 @@ export async function hunt(mutant: string | undefined, options: HuntOptions): Pr
     });
   } catch (error) {
     // A mutant may also crash its worker.
-    caught ??= { seed: options.from + done, by: firstLine(String(error)) };
+    caught ??= { seed: options.from + done, by: firstInformativeLine(String(error)) };
   }
   // A ReferenceError means that the mutant's text uses a name that the code no longer has. That must not count as
   // detecting the bug.
@@ -99,7 +99,7 @@ export async function hunt(mutant: string | undefined, options: HuntOptions): Pr
 }
 
 /** The first informative line of a failure message. */
-function firstLine(message: string): string {
+function firstInformativeLine(message: string): string {
   const lines = message.split("\n").filter((line) => !/^(Error: )?\d+ violations$/.test(line));
   return (lines[0] ?? message).trim();
 }

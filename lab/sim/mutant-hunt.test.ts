@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
-import { hunt } from "./mutant-hunt.test-support.ts";
+import { huntMutant } from "./mutant-hunt.test-support.ts";
 
 /**
  * The deliberate bugs that a few seeds suffice to detect, each with the expected failure message. `npm run mutants`
  * tries all bugs.
  */
-const quick = [
+const quicklyCaughtMutants = [
   // This bug can also show as a DecodeError: a negative stock fails to decode in a copied state, so that the replica
   // never recovers.
   [
@@ -21,13 +21,13 @@ const quick = [
 ] as const;
 const options = { from: 1, seeds: 60, seconds: 20, workers: 1 };
 
-for (const [name, by] of quick.slice(0, byDepth(1, 1, quick.length))) {
+for (const [name, by] of quicklyCaughtMutants.slice(0, byDepth(1, 1, quicklyCaughtMutants.length))) {
   test(`the simulator detects the deliberately inserted bug ${name}`, async () => {
-    const { caught } = await hunt(name, options);
+    const { caught } = await huntMutant(name, options);
     assert.match(caught?.by ?? "not caught", by);
   });
 }
 
 test("asking the simulator to detect a mutant with an unknown name is an error, not a detection", async () => {
-  await assert.rejects(hunt("nobody", options), /no mutant/);
+  await assert.rejects(huntMutant("nobody", options), /no mutant/);
 });

@@ -1,7 +1,7 @@
 /** The description of a deliberate bug, and how it changes a production file. mutants.ts collects all of them. */
 import { assert } from "../../src/lib/assert.ts";
 
-export interface Edit {
+export interface SourceEdit {
   /** Path below src/. */
   readonly file: string;
   /** The source text that occurs exactly once in the file, and is replaced by `to`. */
@@ -9,7 +9,7 @@ export interface Edit {
   readonly to: string;
 }
 
-export interface Mutant extends Edit {
+export interface Mutant extends SourceEdit {
   readonly name: string;
   /** The rule that the mutant breaks. */
   readonly rule: string;
@@ -17,7 +17,7 @@ export interface Mutant extends Edit {
    * An extra edit that disables one of the production `assertions`, which would otherwise stop the process first. The
    * simulator's own checks must then find the bug.
    */
-  readonly without?: Edit;
+  readonly without?: SourceEdit;
   /** Set if only simulated runs with an external log engine can find this bug. */
   readonly needsEngine?: true;
   /** Set if only simulated runs that sell scarce goods can find this bug. Other seeds are then skipped. */
@@ -42,9 +42,9 @@ export const assertions = {
   stock: { file: "market/stock/ledger.ts", from: "left.quantity >= 0 && left.held >= 0", to: "true" },
   /** Disables the leader's assertion that a log entry changed only the items predicted in its write set. */
   writeSet: { file: "processes/replica/leader-term.ts", from: "writeSet.all ? [] : changed", to: "[]" },
-} as const satisfies Readonly<Record<string, Edit>>;
+} as const satisfies Readonly<Record<string, SourceEdit>>;
 
-export const editsOf = (mutant: Mutant): readonly Edit[] =>
+export const mutantEdits = (mutant: Mutant): readonly SourceEdit[] =>
   mutant.without === undefined ? [mutant] : [mutant, mutant.without];
 
 /**
@@ -53,7 +53,7 @@ export const editsOf = (mutant: Mutant): readonly Edit[] =>
  */
 export function applyMutant(mutant: Mutant, file: string, text: string): string {
   let changed = text;
-  for (const { from, to } of editsOf(mutant).filter((edit) => edit.file === file)) {
+  for (const { from, to } of mutantEdits(mutant).filter((edit) => edit.file === file)) {
     const [before = "", after, ...more] = changed.split(from);
     assert(after !== undefined, () => `${file} has no place for the mutant ${mutant.name}`);
     assert(more.length === 0, () => `${file} has several places for the mutant ${mutant.name}`);

@@ -20,8 +20,8 @@ export const engineMutants: MutantTable = {
   "released-without-acknowledgement": {
     rule: "an entry is released when every live lease has acknowledged it",
     file: "replication/external/engine-leader.ts",
-    from: "this.#leases.limit(this.#durable, now);",
-    to: "this.#durable;",
+    from: "this.#leases.acknowledgedThrough(this.#durableIndex, now);",
+    to: "this.#durableIndex;",
   },
   // There is no mutant for the opposite mistake, because it violates no guarantee: a leader that treats an unanswered
   // write as failed merely steps down.

@@ -20,7 +20,7 @@ export const logMutants: MutantTable = {
   "checksum-ignored": {
     rule: "a record with a wrong checksum is not read",
     file: "replication/wal/scan.ts",
-    from: "if (sum !== view.getUint32(at + groupField.chain, true)) break;",
+    from: "if (sum !== view.getUint32(at + groupFieldOffsets.chain, true)) break;",
     to: "",
   },
   "torn-tail-forgotten": {
@@ -68,8 +68,8 @@ export const logMutants: MutantTable = {
   "index-behind-the-rows": {
     rule: "the store's rows and its index are one transaction",
     file: "storage/store/memory-store.ts",
-    from: "return { index: this.#index, term: this.#term, state: this.#state(), copying: this.#copying };",
-    to: "return { index: logIndex(Math.max(0, this.#index - 1)), term: this.#term, state: this.#state(), copying: this.#copying };",
+    from: "return { index: this.#index, term: this.#term, state: this.#currentState(), copying: this.#copying };",
+    to: "return { index: logIndex(Math.max(0, this.#index - 1)), term: this.#term, state: this.#currentState(), copying: this.#copying };",
   },
   "state-under-another-index": {
     rule: "a copied state keeps its index",
@@ -86,7 +86,7 @@ export const logMutants: MutantTable = {
   "answers-of-sessions-not-restored": {
     rule: "a snapshot has the table of answered requests",
     file: "market/state/market.ts",
-    from: "for (const answer of state.sessionAnswers) restoreAnswer(market, answer);",
+    from: "for (const answer of state.sessionAnswers) restoreSessionReply(market, answer);",
     to: "",
   },
 };

@@ -33,7 +33,7 @@ export const marketMutants: MutantTable = {
   "key-filter-trusted-early": {
     rule: "a key counts as new only after the keys in the store's file were read",
     file: "storage/sqlite/indexes/known-keys.ts",
-    from: 'if (this.#file === "read") return',
+    from: 'if (this.#loadState === "read") return',
     to: "return",
   },
   "keys-of-a-batch-not-seen": {
@@ -52,8 +52,7 @@ export const marketMutants: MutantTable = {
     rule: "a retried batch carries out the orders that are still missing",
     file: "market/core/idempotency-keys.ts",
     from: 'return { kind: "fresh", id: { kind: "key", key: own }, body };',
-    to: `if (existing.tick < market.ticks) return keyReused(market);
-  return { kind: "fresh", id: { kind: "key", key: own }, body };`,
+    to: 'if (existing.tick < market.ticks) return keyReusedReply(market);\n  return { kind: "fresh", id: { kind: "key", key: own }, body };',
   },
   "room-for-one-more": {
     rule: "sales and changes leave the stock within the market's maximum",
@@ -70,11 +69,8 @@ export const marketMutants: MutantTable = {
   "status-too-old": {
     rule: "an order that was cancelled is shown so from then on, at every front-end",
     file: "api/http/reads/row-lookups.ts",
-    from: "this.#ask(lookup, at, untilMs, answered);",
-    to: `this.#services.replicas.ask(lookup.query, { kind: "stale" }, "replica", untilMs, (found) => {
-        if (decodeAnswer(lookup, found)?.row !== undefined) answered(found);
-        else this.#ask(lookup, at, untilMs, answered);
-      });`,
+    from: "this.#queryReplica(lookup, at, untilMs, answered);",
+    to: 'this.#services.replicas.ask(lookup.query, { kind: "stale" }, "replica", untilMs, (found) => {\n        if (decodeAnswer(lookup, found)?.row !== undefined) answered(found);\n        else this.#queryReplica(lookup, at, untilMs, answered);\n      });',
   },
   "resent-under-another-id": {
     rule: "an order is sent again under its own id",
@@ -87,19 +83,19 @@ export const marketMutants: MutantTable = {
     rule: "only answers that were delivered are forgotten",
     file: "processes/frontend/writes/session.ts",
     from: "const below = this.#endedBelow;",
-    to: "const below = this.#next;",
+    to: "const below = this.#nextSequence;",
   },
   "sessions-not-looked-up": {
     rule: "the same session and sequence is applied once",
     file: "market/core/apply.ts",
-    from: "if (held !== undefined) return replay(market, held.answer, body);",
+    from: "if (held !== undefined) return replayOrRefuse(market, held.answer, body);",
     to: "",
   },
   "refusal-forgotten": {
     rule: "a refusal is remembered under its key",
     file: "market/core/apply.ts",
-    from: "rememberKey(transaction, makeAnswer(",
-    to: 'if (reply.kind !== "refused") rememberKey(transaction, makeAnswer(',
+    from: "storeKeyedReply(\n      transaction,",
+    to: 'if (reply.kind !== "refused") storeKeyedReply(transaction,',
   },
   "unknown-told-as-definite": {
     rule: "an order that may have been placed is not reported as certainly not placed",
@@ -116,7 +112,7 @@ export const marketMutants: MutantTable = {
   "body-not-compared": {
     rule: "one key with another body is refused",
     file: "market/core/idempotency-keys.ts",
-    from: "if (!equalHash(earlier.body, body)) return keyReused(market);",
+    from: "if (!equalHash(earlier.body, body)) return keyReusedReply(market);",
     to: "",
   },
   "answers-crossed": {

@@ -63,8 +63,8 @@ export const raftMutants: MutantTable = {
   "no-check-quorum": {
     rule: "a leader without answers from a majority steps down",
     file: "replication/raft/step.ts",
-    from: "raft.now - silentSince(leaderState) >= raftTimes.electionTimeoutMinMs",
-    to: "raft.now - silentSince(leaderState) >= Number.MAX_VALUE",
+    from: "raft.now - majoritySilentSince(leaderState) >= raftTimes.electionTimeoutMinMs",
+    to: "raft.now - majoritySilentSince(leaderState) >= Number.MAX_VALUE",
   },
   "hung-leader-leads-on": {
     rule: "a leader whose disk hangs transfers leadership to a replica whose disk works",

@@ -41,11 +41,7 @@ export const readMutants: MutantTable = {
   "cache-kept-across-sessions": {
     rule: "the cache is dropped when a lease session ends",
     file: "processes/frontend/cache/reply-cache.ts",
-    from: `    this.#session++;
-    this.#slots.clear();
-    this.#slotsByUrl.clear();
-    this.#lru.clear();
-    this.#dependents.clear();`,
+    from: "    this.#session++;\n    this.#slots.clear();\n    this.#slotsByUrl.clear();\n    this.#lru.clear();\n    this.#dependentSlotsByItem.clear();",
     to: "    this.#session++;",
   },
   "older-fill-kept": {
@@ -57,7 +53,7 @@ export const readMutants: MutantTable = {
   "miss-without-a-floor": {
     rule: "a miss asks for what is at least as new as the item's last invalidation",
     file: "processes/frontend/cache/reply-cache.ts",
-    from: 'return typeof key === "number" ? this.#minItemPosition(key) : this.#acknowledged;',
+    from: 'return typeof key === "number" ? this.#minItemPosition(key) : this.#acknowledgedPosition;',
     to: "return positionZero;",
   },
   "acknowledged-before-dropped": {
@@ -69,8 +65,8 @@ export const readMutants: MutantTable = {
   "pages-survive-invalidation": {
     rule: "a page is dropped with any item on it",
     file: "processes/frontend/cache/reply-cache.ts",
-    from: "this.#empty(dependent, dropped);",
-    to: 'if (typeof dependent.key === "number") this.#empty(dependent, dropped);',
+    from: "this.#emptySlot(dependent, dropped);",
+    to: 'if (typeof dependent.key === "number") this.#emptySlot(dependent, dropped);',
   },
   "claimed-reply-sent": {
     rule: "a prepared reply is not sent while its item is claimed",
@@ -103,7 +99,7 @@ export const readMutants: MutantTable = {
   "uncached-read-ignores-claims": {
     rule: "a read of a list or an order waits for the claims that were open when it began",
     file: "processes/frontend/cache/leased-reads.ts",
-    from: "this.#afterClaim(nowMs, this.#claims.newest, { resume, leaseLost });",
+    from: "this.#resumeAfterClaim(nowMs, this.#claims.newest, { resume, leaseLost });",
     to: "resume();",
     needsOvertakenOrders: true,
   },
@@ -131,8 +127,8 @@ export const readMutants: MutantTable = {
   "barrier-of-a-read-ignored": {
     rule: "without a lease a read shows at least the state of the leader's barrier",
     file: "processes/frontend/reads/item-reads.ts",
-    from: 'else this.#ask(read, freshnessAt(at), "catalog", { orderMs: nowMs - askedMs });',
-    to: 'else this.#ask(read, { kind: "stale" }, "catalog", { orderMs: nowMs - askedMs });',
+    from: 'else this.#queryAndAnswer(read, freshnessAt(at), "catalog", { orderMs: nowMs - askedMs });',
+    to: 'else this.#queryAndAnswer(read, { kind: "stale" }, "catalog", { orderMs: nowMs - askedMs });',
   },
   "barrier-not-applied": {
     rule: "a read is served only after the entries up to its barrier are applied",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { stripTypeScriptTypes } from "node:module";
 import { test } from "node:test";
 import { applyMutant } from "./mutant.ts";
-import { changedTexts } from "./mutant-hunt.test-support.ts";
+import { mutatedSources } from "./mutant-hunt.test-support.ts";
 import { mutantNamed, mutants } from "./mutants.ts";
 
 test("there are at least 36 mutants (deliberate bugs), and no two have the same name or the same source edit", () => {
@@ -15,7 +15,8 @@ test("there are at least 36 mutants (deliberate bugs), and no two have the same 
 for (const mutant of mutants) {
   test(`the mutant ${mutant.name} applies to exactly one place in ${mutant.file}, and the result is a valid module`, () => {
     // Stripping the types throws if the text is not valid TypeScript.
-    for (const changed of changedTexts(mutant.name)) assert.doesNotThrow(() => stripTypeScriptTypes(changed));
+    for (const changed of mutatedSources(mutant.name))
+      assert.doesNotThrow(() => stripTypeScriptTypes(changed));
   });
 }
 

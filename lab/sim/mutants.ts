@@ -4,7 +4,7 @@
  * source files on disk stay unchanged.
  */
 import { assert } from "../../src/lib/assert.ts";
-import { loadParts } from "../feature-parts.ts";
+import { loadFeatureParts } from "../feature-parts.ts";
 import { applyMutant, type Mutant, type MutantTable } from "./mutant.ts";
 import { engineMutants } from "./mutants-engine.ts";
 import { logMutants } from "./mutants-log.ts";
@@ -12,7 +12,7 @@ import { marketMutants } from "./mutants-market.ts";
 import { raftMutants } from "./mutants-raft.ts";
 import { readMutants } from "./mutants-reads.ts";
 
-const featureMutants = await loadParts<MutantTable>("mutants.ts");
+const featureMutants = await loadFeatureParts<MutantTable>("mutants.ts");
 
 const listMutants = (table: MutantTable): Mutant[] =>
   Object.entries(table).map(([name, mutant]) => ({ name, ...mutant }));

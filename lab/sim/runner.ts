@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../src/lib/module-url.ts";
 import type { Task, TaskResult } from "./world/task.ts";
 
-const hooks = moduleUrl("./hooks.ts", import.meta.url).href;
+const hooksUrl = moduleUrl("./hooks.ts", import.meta.url).href;
 const workerFile = fileURLToPath(moduleUrl("./worker.ts", import.meta.url));
 
 export interface RunOptions {
@@ -21,16 +21,16 @@ export interface RunOptions {
   readonly answered: (answer: TaskResult) => boolean;
 }
 
-class Worker {
+class WorkerProcess {
   readonly #child: ChildProcess;
-  #waiting: PromiseWithResolvers<TaskResult> | undefined;
+  #pendingResult: PromiseWithResolvers<TaskResult> | undefined;
 
   constructor(mutant: string | undefined) {
     // Give the workers their own compile cache. The hooks rewrite the modules' source, which would evict the unchanged
     // modules from a shared cache.
     const cache = getCompileCacheDir();
     this.#child = fork(workerFile, [], {
-      execArgv: ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=64", "--import", hooks],
+      execArgv: ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=64", "--import", hooksUrl],
       env: {
         ...process.env,
         ...(cache !== undefined && { NODE_COMPILE_CACHE: join(cache, "sim") }),
@@ -38,15 +38,15 @@ class Worker {
       },
       serialization: "advanced",
     });
-    this.#child.on("message", (answer: TaskResult) => this.#waiting?.resolve(answer));
+    this.#child.on("message", (answer: TaskResult) => this.#pendingResult?.resolve(answer));
     this.#child.on("exit", (code, signal) => {
-      this.#waiting?.reject(new Error(`a worker ended by ${signal ?? `code ${code}`}`));
+      this.#pendingResult?.reject(new Error(`a worker ended by ${signal ?? `code ${code}`}`));
     });
   }
 
-  async ask(task: Task, limitMs: number | undefined): Promise<TaskResult> {
+  async runTask(task: Task, limitMs: number | undefined): Promise<TaskResult> {
     const waiting = Promise.withResolvers<TaskResult>();
-    this.#waiting = waiting;
+    this.#pendingResult = waiting;
     const timer = limitMs === undefined ? undefined : setTimeout(() => this.#child.kill("SIGKILL"), limitMs);
     this.#child.send(task);
     try {
@@ -72,11 +72,11 @@ export async function runTasks({
   const rest = tasks[Symbol.iterator]();
   let enough = false;
   const lane = async (): Promise<void> => {
-    const worker = new Worker(mutant);
+    const worker = new WorkerProcess(mutant);
     try {
       for (let next = rest.next(); next.done !== true && !enough; next = rest.next()) {
         const task = next.value;
-        const answer = await worker.ask(task, limitMs).catch((cause: unknown) => {
+        const answer = await worker.runTask(task, limitMs).catch((cause: unknown) => {
           throw new Error(`seed ${task.seed} ended its worker`, { cause });
         });
         if (answered(answer)) enough = true;

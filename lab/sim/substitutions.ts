@@ -7,7 +7,9 @@ import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../src/lib/module-url.ts";
 
 /** The folders whose code runs inside the simulator: Bazaar's own source, and the published protocol. */
-const sources = ["../../src/", "../course/"].map((folder) => fileURLToPath(new URL(folder, import.meta.url)));
+const simulatedFolders = ["../../src/", "../course/"].map((folder) =>
+  fileURLToPath(new URL(folder, import.meta.url)),
+);
 const replacementUrl = (name: string): string => moduleUrl(`./modules/${name}`, import.meta.url).href;
 
 /** Replacements for imported packages. */
@@ -48,7 +50,7 @@ export const replacedFiles: Readonly<Record<string, string>> = {
   "market/core/apply.ts": replacementUrl("apply.ts"),
 };
 
-const globals = [
+const replacedGlobals = [
   "setTimeout",
   "clearTimeout",
   "setInterval",
@@ -62,7 +64,7 @@ const globals = [
 export function productionPathOf(url: string | undefined): string | undefined {
   if (url === undefined || !url.startsWith("file:")) return undefined;
   const path = fileURLToPath(url);
-  const folder = sources.find((each) => path.startsWith(each));
+  const folder = simulatedFolders.find((each) => path.startsWith(each));
   return folder && path.slice(folder.length).replace(/\.js$/, ".ts");
 }
 
@@ -90,7 +92,7 @@ function withStaticImports(file: string, text: string): string {
 export function withSimulatedClock(file: string, text: string): string {
   if (bypassPattern.test(text))
     throw new Error(`${file} uses ${bypassPattern.exec(text)?.[0]}, which the simulator does not replace`);
-  const taken = globals.filter((name) => {
+  const taken = replacedGlobals.filter((name) => {
     const used = new RegExp(String.raw`\b${name}\b`).test(text);
     return used && !new RegExp(String.raw`import \{[^}]*\b${name}\b`).test(text);
   });

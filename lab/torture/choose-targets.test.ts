@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "../../src/lib/random.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
-import { chooseTargets, NoTarget } from "./choose-targets.ts";
-import { affectedBy, type Target, targets } from "./fault-kinds.ts";
+import { chooseTargets, NoFaultTarget } from "./choose-targets.ts";
+import { type FaultTarget, resourcesAffectedBy, rolesByTarget } from "./fault-kinds.ts";
 import { planLinkFault } from "./link-faults.ts";
 
-const roles = { "order-1": "order", "order-2": "order", "order-3": "order" } as const;
-const others = { "catalog-1": "catalog", "frontend-1": "frontend", "frontend-2": "frontend" } as const;
+const replicaRoles = { "order-1": "order", "order-2": "order", "order-3": "order" } as const;
+const otherRoles = { "catalog-1": "catalog", "frontend-1": "frontend", "frontend-2": "frontend" } as const;
 
-function cluster(leader: string | null, down: readonly string[] = []): ClusterStatus {
-  const processes = Object.entries({ ...roles, ...others }).map(([name, role], i) => {
+function clusterStatus(leader: string | null, down: readonly string[] = []): ClusterStatus {
+  const processes = Object.entries({ ...replicaRoles, ...otherRoles }).map(([name, role], i) => {
     const up = !down.includes(name);
     const life = up ? "ready" : "down";
     return { name, role, id: i, pid: i + 1, address: "127.0.0.1", port: 1, up, life, restarts: 0 } as const;
@@ -18,7 +18,11 @@ function cluster(leader: string | null, down: readonly string[] = []): ClusterSt
   return { market: "wares", resource: "wares", engine: "embedded", leader, term: 1, processes };
 }
 
-function names(target: Target, status: ClusterStatus, busy: readonly string[] = []): Set<string> {
+function possibleTargetNames(
+  target: FaultTarget,
+  status: ClusterStatus,
+  busy: readonly string[] = [],
+): Set<string> {
   const seen = new Set<string>();
   for (let seed = 0; seed < 30; seed++) {
     for (const { name } of chooseTargets(target, status, new Set(busy), seededRandom(seed))) seen.add(name);
@@ -27,26 +31,41 @@ function names(target: Target, status: ClusterStatus, busy: readonly string[] = 
 }
 
 test('a fault aimed at "leader" hits the current leader, and one aimed at "follower" hits any other replica', () => {
-  assert.deepEqual(names("leader", cluster("order-2")), new Set(["order-2"]));
-  assert.deepEqual(names("follower", cluster("order-2")), new Set(["order-1", "order-3"]));
-  assert.deepEqual(names("all replicas", cluster("order-2")), new Set(Object.keys(roles)));
+  assert.deepEqual(possibleTargetNames("leader", clusterStatus("order-2")), new Set(["order-2"]));
+  assert.deepEqual(
+    possibleTargetNames("follower", clusterStatus("order-2")),
+    new Set(["order-1", "order-3"]),
+  );
+  assert.deepEqual(
+    possibleTargetNames("all replicas", clusterStatus("order-2")),
+    new Set(Object.keys(replicaRoles)),
+  );
 });
 
 test("a fault never hits a process that is down or under another fault, and is skipped if no suitable process remains", () => {
-  assert.deepEqual(names("follower", cluster("order-2", ["order-1"])), new Set(["order-3"]));
-  assert.deepEqual(names("front-end", cluster("order-2"), ["frontend-1"]), new Set(["frontend-2"]));
-  assert.throws(() => names("leader", cluster(null)), NoTarget);
-  assert.throws(() => names("follower and catalog", cluster("order-1"), ["catalog-1"]), NoTarget);
+  assert.deepEqual(
+    possibleTargetNames("follower", clusterStatus("order-2", ["order-1"])),
+    new Set(["order-3"]),
+  );
+  assert.deepEqual(
+    possibleTargetNames("front-end", clusterStatus("order-2"), ["frontend-1"]),
+    new Set(["frontend-2"]),
+  );
+  assert.throws(() => possibleTargetNames("leader", clusterStatus(null)), NoFaultTarget);
+  assert.throws(
+    () => possibleTargetNames("follower and catalog", clusterStatus("order-1"), ["catalog-1"]),
+    NoFaultTarget,
+  );
 });
 
 test("every fault target can be resolved in a healthy market, and link, disk-space and clock faults do not reserve processes", () => {
-  for (const target of Object.keys(targets) as Target[]) {
-    assert.ok(names(target, cluster("order-3")).size > 0, target);
+  for (const target of Object.keys(rolesByTarget) as FaultTarget[]) {
+    assert.ok(possibleTargetNames(target, clusterStatus("order-3")).size > 0, target);
   }
-  assert.deepEqual(affectedBy("pause-several", "leader and front-end"), ["leader", "front-end"]);
-  assert.deepEqual(affectedBy("isolate", "leader"), ["links"]);
-  assert.deepEqual(affectedBy("full-disk", "all replicas"), ["space"]);
-  assert.deepEqual(affectedBy("clock-jump", "all"), ["clock"]);
+  assert.deepEqual(resourcesAffectedBy("pause-several", "leader and front-end"), ["leader", "front-end"]);
+  assert.deepEqual(resourcesAffectedBy("isolate", "leader"), ["links"]);
+  assert.deepEqual(resourcesAffectedBy("full-disk", "all replicas"), ["space"]);
+  assert.deepEqual(resourcesAffectedBy("clock-jump", "all"), ["clock"]);
 });
 
 test("each kind of link fault cuts the expected links and directions, and slow-links only adds a delay", () => {

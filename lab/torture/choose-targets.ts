@@ -5,10 +5,10 @@ import { present } from "../../src/lib/assert.ts";
 import { integerBetween, type Random } from "../../src/lib/random.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { ProcessRow } from "../harness/market.ts";
-import { type Role, rolesOf, type Target } from "./fault-kinds.ts";
+import { type FaultTarget, type Role, rolesOfTarget } from "./fault-kinds.ts";
 
 /** Thrown when a fault cannot be injected because no suitable process is available. The fault is then skipped. */
-export class NoTarget extends Error {
+export class NoFaultTarget extends Error {
   override readonly name = "NoTarget";
 }
 
@@ -17,7 +17,7 @@ export class NoTarget extends Error {
  * several have the required role, one is drawn at random.
  */
 export function chooseTargets(
-  target: Target,
+  target: FaultTarget,
   { leader, processes }: ClusterStatus,
   busy: ReadonlySet<string>,
   random: Random,
@@ -30,9 +30,9 @@ export function chooseTargets(
     processes.filter(({ life, name }) => life === "ready" && !busy.has(name)),
     roleOf,
   );
-  const parts = rolesOf(target).map((role) => free.get(role) ?? []);
+  const parts = rolesOfTarget(target).map((role) => free.get(role) ?? []);
   if (target.startsWith("all") ? parts.every(isEmpty) : parts.some(isEmpty)) {
-    throw new NoTarget(`no process available: ${target}`);
+    throw new NoFaultTarget(`no process available: ${target}`);
   }
   if (target.startsWith("all")) return parts.flat();
   return parts.map((rows) => present(rows[integerBetween(random, 0, rows.length - 1)], "a process"));

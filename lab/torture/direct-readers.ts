@@ -15,9 +15,9 @@ import { type ReadReply, serviceFrames } from "../../src/protocol/service.ts";
 import type { RecordedOperation } from "../shopper/recorder.ts";
 
 /** The most unanswered reads that one direct reader may have. At this limit, it sends no more. */
-const waitingMax = 20_000;
+const maxPendingReads = 20_000;
 /** The first client id of the direct readers. It is above the ids of all other clients in a history. */
-const firstClient = 10_000;
+const firstReaderClientId = 10_000;
 
 export interface DirectReaderOptions {
   /** The cluster's name, which its processes put into their handshake. */
@@ -45,18 +45,18 @@ interface PendingRead {
 }
 
 class DirectReader {
-  readonly #client: number;
+  readonly #clientId: number;
   readonly #items: readonly string[];
-  readonly #read: ReadListener;
+  readonly #onRead: ReadListener;
   readonly #dialer: Dialer;
   readonly #timer: NodeJS.Timeout;
-  readonly #waiting = new Map<number, PendingRead>();
+  readonly #pendingReads = new Map<number, PendingRead>();
   #nextCorrelationId = 1;
 
   constructor(reading: DirectReaderOptions, number: number, port: number, read: ReadListener) {
-    this.#client = firstClient + number;
+    this.#clientId = firstReaderClientId + number;
     this.#items = reading.items;
-    this.#read = read;
+    this.#onRead = read;
     const name = `reader-${number}`;
     this.#dialer = new Dialer(
       { host: "127.0.0.1", port },
@@ -72,35 +72,35 @@ class DirectReader {
         },
         frame: (kind, body) => {
           if (kind === serviceFrames.readReplies.kind)
-            for (const answer of serviceFrames.readReplies.read(body)) this.#answered(answer);
+            for (const answer of serviceFrames.readReplies.read(body)) this.#handleReply(answer);
         },
-        lost: () => this.#waiting.clear(),
+        lost: () => this.#pendingReads.clear(),
         refused: () => undefined,
       },
     );
-    this.#timer = setInterval(() => this.#ask(), reading.askEveryMs);
+    this.#timer = setInterval(() => this.#sendRead(), reading.askEveryMs);
   }
 
-  #ask(): void {
-    if (this.#waiting.size > waitingMax) return;
+  #sendRead(): void {
+    if (this.#pendingReads.size > maxPendingReads) return;
     const correlationId = this.#nextCorrelationId++;
     const item = present(this.#items[correlationId % this.#items.length], "item");
     const question = { correlationId, freshness: { kind: "latest" }, query: { kind: "item", item } } as const;
     const start = monotonicNs();
     const sent = this.#dialer.send(readRequests, [question]);
-    if (sent) this.#waiting.set(correlationId, { item, start });
+    if (sent) this.#pendingReads.set(correlationId, { item, start });
   }
 
-  #answered(answer: ReadReply): void {
+  #handleReply(answer: ReadReply): void {
     const end = monotonicNs();
-    const asked = this.#waiting.get(answer.correlationId);
-    this.#waiting.delete(answer.correlationId);
+    const asked = this.#pendingReads.get(answer.correlationId);
+    this.#pendingReads.delete(answer.correlationId);
     if (asked === undefined || answer.kind === "failed") return;
     const [row] = readItemRows(answer.rows);
-    const found = { client: this.#client, op: "read", ...asked, end, status: row ? 200 : 404 } as const;
-    if (row === undefined) return this.#read(found);
+    const found = { client: this.#clientId, op: "read", ...asked, end, status: row ? 200 : 404 } as const;
+    if (row === undefined) return this.#onRead(found);
     const { quantity, volume, priceMinor, changed: position } = row;
-    this.#read({ ...found, position, value: { quantity, volume, priceMinor } });
+    this.#onRead({ ...found, position, value: { quantity, volume, priceMinor } });
   }
 
   close(): void {

@@ -9,12 +9,12 @@ import { integerBetween, type Random, seededRandom } from "../../src/lib/random.
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { Market, ProcessRow } from "../harness/market.ts";
 import { poll } from "../harness/wait.ts";
-import { chooseTargets, NoTarget } from "./choose-targets.ts";
-import { type Action, type FaultKind, faultKinds } from "./fault-kinds.ts";
+import { chooseTargets, NoFaultTarget } from "./choose-targets.ts";
+import { type FaultAction, type FaultKind, faultKinds } from "./fault-kinds.ts";
 import { type LinkFaultKind, planLinkFault } from "./link-faults.ts";
 import { flipBit, logFiles, loseDisk, tearLog } from "./log-damage.ts";
 import type { ResizableDisk } from "./resizable-disk.ts";
-import { minorityOf, type PlannedFault } from "./schedule.ts";
+import { maxMinoritySize, type PlannedFault } from "./schedule.ts";
 import { SyncFaults } from "./sync-faults.ts";
 import type { WallClock } from "./wall-clock.ts";
 
@@ -25,7 +25,7 @@ export interface FaultTools {
   readonly clock?: WallClock | undefined;
 }
 
-export interface Injected {
+export interface InjectedFault {
   readonly kind: FaultKind;
   /** What was done, and to which processes. */
   readonly description: string;
@@ -43,16 +43,16 @@ export interface SkippedFault {
   readonly why: string;
 }
 
-const recoveredWithinMs = 10_000;
+const recoveryTimeoutMs = 10_000;
 const restartWithinMs = 30_000;
 const handOverWithinMs = 20_000;
-const otherLeaderWithinMs = 10_000;
+const newLeaderTimeoutMs = 10_000;
 const downMsMax = 1_500;
 const pauseMsMax = 1_500;
 const stutterMsMax = 350;
 /** For `kill-unseen`: how long the front-end is paused before the leader is killed. */
-const pausedBeforeMs = 20;
-const leftBytesMax = 256 * 1024;
+const pauseBeforeKillMs = 20;
+const maxFreeBytesLeft = 256 * 1024;
 
 /** What a fault is applied to. */
 interface FaultContext {
@@ -64,7 +64,7 @@ interface FaultContext {
   readonly lastsMs: number;
 }
 
-const damages: Partial<Record<FaultKind, (replica: string, random: Random) => string>> = {
+const diskDamageByFaultKind: Partial<Record<FaultKind, (replica: string, random: Random) => string>> = {
   "flipped-bit": flipBit,
   "torn-log": tearLog,
   "lost-disk": loseDisk,
@@ -88,20 +88,20 @@ export class FaultInjector {
   /**
    * The names of processes that an ongoing fault has killed, paused or attached to. Other faults must not target them.
    */
-  readonly #busy = new Set<string>();
+  readonly #busyProcesses = new Set<string>();
   /** Replicas whose disks were damaged since all replicas were last healthy. */
-  readonly #damaged = new Set<string>();
+  readonly #damagedReplicas = new Set<string>();
   /** The function for each fault action. Each returns details for the report. */
-  readonly #actions: Readonly<Record<Action, (context: FaultContext) => string | Promise<string>>> = {
+  readonly #actions: Readonly<Record<FaultAction, (context: FaultContext) => string | Promise<string>>> = {
     kill: ({ rows }) => this.#kill(rows),
     "kill-while-paused": async ({ rows: [victim, ...others], lastsMs }) => {
       const paused = this.#pause(others, lastsMs);
-      await sleep(pausedBeforeMs);
+      await sleep(pauseBeforeKillMs);
       this.#kill([present(victim, "a leader")]);
       return await paused;
     },
     pause: ({ rows, lastsMs }) => this.#pause(rows, lastsMs),
-    stutter: (context) => this.#stutter(context),
+    stutter: (context) => this.#pauseRepeatedly(context),
     "degrade-links": (context) => this.#degradeLinks(context),
     "fail-sync": (context) => this.#failSync(context),
     "hang-disk": ({ rows, lastsMs }) => this.#hangDisk(rows, lastsMs),
@@ -109,7 +109,7 @@ export class FaultInjector {
     "damage-disk": (context) => this.#damageDisk(context),
     "set-clock": ({ random }) => present(this.#tools.clock, "a clock").jump(random),
     restart: ({ rows }) => this.#restartInTurn(rows),
-    "hand-over": (context) => this.#handOver(context),
+    "hand-over": (context) => this.#disturbLeadershipTransfer(context),
   };
 
   constructor(market: Market, tools: FaultTools = {}) {
@@ -118,17 +118,17 @@ export class FaultInjector {
   }
 
   /** Resolves when the fault is over or was skipped. Its consequences may continue. */
-  async inject({ kind, target, lastsMs, seed }: PlannedFault): Promise<Injected | SkippedFault> {
+  async inject({ kind, target, lastsMs, seed }: PlannedFault): Promise<InjectedFault | SkippedFault> {
     const { action, description, affects } = faultKinds[kind];
     const random = seededRandom(seed);
     let reserved: readonly string[] = [];
     try {
       const cluster = await this.#market.status();
-      const rows = chooseTargets(target, cluster, this.#busy, random);
+      const rows = chooseTargets(target, cluster, this.#busyProcesses, random);
       const names = rows.map(({ name }) => name);
       // A rolling restart is exempt here, because it marks each process as busy only during that process's own restart.
       if (affects === undefined && action !== "restart") reserved = names;
-      for (const name of reserved) this.#busy.add(name);
+      for (const name of reserved) this.#busyProcesses.add(name);
       const from = monotonicNs();
       const details = await this.#actions[action]({ kind, rows, cluster, random, lastsMs });
       const struck = names.map((name) => (name === cluster.leader ? `${name} (leads)` : name));
@@ -140,16 +140,16 @@ export class FaultInjector {
         leader: cluster.leader !== null && names.includes(cluster.leader) && action !== "set-clock",
       };
     } catch (error) {
-      if (error instanceof NoTarget) return { kind, why: error.message };
+      if (error instanceof NoFaultTarget) return { kind, why: error.message };
       throw error;
     } finally {
-      for (const name of reserved) this.#busy.delete(name);
+      for (const name of reserved) this.#busyProcesses.delete(name);
     }
   }
 
   /** Records that all replicas are healthy again. */
   markAllHealthy(): void {
-    this.#damaged.clear();
+    this.#damagedReplicas.clear();
   }
 
   /** Undo every remaining fault: start all processes, heal the network, free the disks, correct the clock. */
@@ -179,7 +179,7 @@ export class FaultInjector {
    * Repeatedly pauses a random one of the target processes, each time for up to about the length of a lease or an
    * election.
    */
-  async #stutter({ rows, random, lastsMs }: FaultContext): Promise<string> {
+  async #pauseRepeatedly({ rows, random, lastsMs }: FaultContext): Promise<string> {
     const until = performance.now() + lastsMs;
     while (performance.now() < until) {
       const row = present(rows[integerBetween(random, 0, rows.length - 1)], "a process");
@@ -210,7 +210,7 @@ export class FaultInjector {
     const paths = isLog ? logFiles(directory) : [`${directory}/orders.sqlite-wal`];
     this.#market.expectExit(pid);
     const failing = await SyncFaults.fail(present(pid, "a pid"), paths).catch(() => {
-      throw new NoTarget(`${name} exited before its fsync could fail`);
+      throw new NoFaultTarget(`${name} exited before its fsync could fail`);
     });
     try {
       const timeline = await this.#market.watch();
@@ -228,14 +228,14 @@ export class FaultInjector {
   async #hangDisk([row]: readonly ProcessRow[], ms: number): Promise<string> {
     const { name, pid } = present(row, "a replica");
     const hanging = await SyncFaults.hang(present(pid, "a pid"), ms).catch(() => {
-      throw new NoTarget(`${name} exited before its disk could hang`);
+      throw new NoFaultTarget(`${name} exited before its disk could hang`);
     });
     return await undoAfter(ms, () => hanging.close());
   }
 
   async #fillDisks({ rows, random, lastsMs }: FaultContext): Promise<string> {
     const disks = rows.map(({ name }) => present(this.#tools.disks?.get(name), "a disk of its own"));
-    const left = random() < 0.7 ? 0 : integerBetween(random, 0, leftBytesMax);
+    const left = random() < 0.7 ? 0 : integerBetween(random, 0, maxFreeBytesLeft);
     for (const disk of disks) disk.fill(left);
     const lasted = await undoAfter(lastsMs, () => {
       for (const disk of disks) disk.free();
@@ -252,13 +252,15 @@ export class FaultInjector {
     const isBearable = await poll(async () => {
       const replicas = await this.#market.processes("order");
       const recovering = replicas.filter(({ state }) => state === "recovering").map((row) => row.name);
-      return new Set([...recovering, ...this.#damaged, name]).size <= minorityOf(replicas.length);
-    }, recoveredWithinMs);
-    if (!isBearable) throw new NoTarget("a minority of the disks is damaged already");
-    this.#damaged.add(name);
+      return (
+        new Set([...recovering, ...this.#damagedReplicas, name]).size <= maxMinoritySize(replicas.length)
+      );
+    }, recoveryTimeoutMs);
+    if (!isBearable) throw new NoFaultTarget("a minority of the disks is damaged already");
+    this.#damagedReplicas.add(name);
     try {
-      await this.#market.hold(name);
-      const what = present(damages[kind], kind)(this.#market.replicaDirectory(name), random);
+      await this.#market.killAndKeepDown(name);
+      const what = present(diskDamageByFaultKind[kind], kind)(this.#market.replicaDirectory(name), random);
       await sleep(random() * downMsMax);
       return what;
     } finally {
@@ -270,8 +272,8 @@ export class FaultInjector {
   async #restartInTurn(rows: readonly ProcessRow[]): Promise<string> {
     for (const row of rows) {
       const { name, pid } = row;
-      if (this.#busy.has(name)) continue;
-      this.#busy.add(name);
+      if (this.#busyProcesses.has(name)) continue;
+      this.#busyProcesses.add(name);
       try {
         this.#market.signal("SIGTERM", [row]);
         await poll(async () => {
@@ -280,7 +282,7 @@ export class FaultInjector {
           return now.up && now.pid !== pid && follows;
         }, restartWithinMs);
       } finally {
-        this.#busy.delete(name);
+        this.#busyProcesses.delete(name);
       }
     }
     return "";
@@ -290,7 +292,7 @@ export class FaultInjector {
    * Provokes a transfer of leadership, and may disturb it. The preferred replica (highest id) is paused until it loses
    * leadership. When leadership is transferred back to it, one of the two replicas involved may be killed or paused.
    */
-  async #handOver({ cluster, random }: FaultContext): Promise<string> {
+  async #disturbLeadershipTransfer({ cluster, random }: FaultContext): Promise<string> {
     const heir = present(cluster.processes.filter(({ role }) => role === "order").at(-1), "a replica");
     const timeline = await this.#market.watch();
     const transferred = timeline.find(
@@ -303,7 +305,7 @@ export class FaultInjector {
         const { leader } = await this.#market.status();
         return leader !== null && leader !== heir.name;
       };
-      await poll(isDeposed, otherLeaderWithinMs).finally(() => this.#market.signal("SIGCONT", [heir]));
+      await poll(isDeposed, newLeaderTimeoutMs).finally(() => this.#market.signal("SIGCONT", [heir]));
     }
     const giver = (await transferred)?.process;
     if (giver === undefined) return `${heir.name} did not get leadership back in time`;

@@ -1,4 +1,4 @@
-/** The catalogue of faults that `bazaar torture` can inject. fault-injector.ts implements each `Action`. */
+/** The catalogue of faults that `bazaar torture` can inject. fault-injector.ts implements each `FaultAction`. */
 import type { faultNames } from "../../src/protocol/fault-names.ts";
 
 /** The role of a process at the moment when a fault hits it. */
@@ -9,7 +9,7 @@ export type AffectedResource = Role | "links" | "space" | "clock" | "everything"
  * Maps each fault target to the roles that it hits: one process of each role, or all of them if the target's name
  * begins with `all`.
  */
-export const targets = {
+export const rolesByTarget = {
   leader: ["leader"],
   follower: ["follower"],
   "front-end": ["front-end"],
@@ -23,11 +23,11 @@ export const targets = {
   all: ["leader", "follower", "front-end", "catalog"],
 } as const satisfies Record<string, readonly Role[]>;
 
-export type Target = keyof typeof targets;
+export type FaultTarget = keyof typeof rolesByTarget;
 
-export const rolesOf = (target: Target): readonly Role[] => targets[target];
+export const rolesOfTarget = (target: FaultTarget): readonly Role[] => rolesByTarget[target];
 
-export type Action =
+export type FaultAction =
   | "kill"
   | "kill-while-paused"
   | "pause"
@@ -41,11 +41,11 @@ export type Action =
   | "restart"
   | "hand-over";
 
-interface Fault {
-  readonly action: Action;
+interface FaultDefinition {
+  readonly action: FaultAction;
   readonly description: string;
   /** The possible targets, of which one is drawn for each injection. */
-  readonly targets: readonly Target[];
+  readonly targets: readonly FaultTarget[];
   /**
    * The range of the fault's duration in milliseconds, from which it is drawn log-uniformly. Absent for a fault that
    * ends by itself, such as a kill.
@@ -58,12 +58,12 @@ interface Fault {
   readonly affects?: AffectedResource;
 }
 
-function fault(
-  action: Action,
+function defineFault(
+  action: FaultAction,
   description: string,
-  targets: readonly Target[],
-  more: Pick<Fault, "lasts" | "affects"> = {},
-): Fault {
+  targets: readonly FaultTarget[],
+  more: Pick<FaultDefinition, "lasts" | "affects"> = {},
+): FaultDefinition {
   return { action, description, targets, ...more };
 }
 
@@ -73,11 +73,11 @@ const pauseDuration = { lasts: [100, 5_000] } as const;
 const linkFaultOptions = { lasts: [300, 5_000], affects: "links" } as const;
 
 export const faultKinds = {
-  "kill-leader": fault("kill", "the leader killed", ["leader"]),
-  "kill-follower": fault("kill", "a follower killed", ["follower"]),
-  "kill-front-end": fault("kill", "a front-end killed", ["front-end"]),
-  "kill-catalog": fault("kill", "a catalog killed", ["catalog"]),
-  "kill-several": fault("kill", "several processes killed at the same time", [
+  "kill-leader": defineFault("kill", "the leader killed", ["leader"]),
+  "kill-follower": defineFault("kill", "a follower killed", ["follower"]),
+  "kill-front-end": defineFault("kill", "a front-end killed", ["front-end"]),
+  "kill-catalog": defineFault("kill", "a catalog killed", ["catalog"]),
+  "kill-several": defineFault("kill", "several processes killed at the same time", [
     ...pairTargets,
     "all front-ends",
     "all catalogs",
@@ -85,67 +85,74 @@ export const faultKinds = {
   ]),
   // The pause lasts about as long as a lease, so the front-end resumes with a lease from the dead leader, and with
   // requests waiting.
-  "kill-unseen": fault(
+  "kill-unseen": defineFault(
     "kill-while-paused",
     "the leader killed while a front-end is paused",
     ["leader and front-end"],
     { lasts: [120, 280] },
   ),
-  "kill-all": fault("kill", "all processes killed at the same time", ["all"], { affects: "everything" }),
-  "pause-leader": fault("pause", "the leader paused", ["leader"], pauseDuration),
-  "pause-follower": fault("pause", "a follower paused", ["follower"], pauseDuration),
-  "pause-front-end": fault("pause", "a front-end paused", ["front-end"], pauseDuration),
-  "pause-catalog": fault("pause", "a catalog paused", ["catalog"], pauseDuration),
-  "pause-several": fault(
+  "kill-all": defineFault("kill", "all processes killed at the same time", ["all"], {
+    affects: "everything",
+  }),
+  "pause-leader": defineFault("pause", "the leader paused", ["leader"], pauseDuration),
+  "pause-follower": defineFault("pause", "a follower paused", ["follower"], pauseDuration),
+  "pause-front-end": defineFault("pause", "a front-end paused", ["front-end"], pauseDuration),
+  "pause-catalog": defineFault("pause", "a catalog paused", ["catalog"], pauseDuration),
+  "pause-several": defineFault(
     "pause",
     "several processes paused",
     [...pairTargets, "all replicas"],
     pauseDuration,
   ),
-  stutter: fault(
+  stutter: defineFault(
     "stutter",
     "processes paused repeatedly and briefly",
     ["leader", "front-end", "leader and front-end", "all replicas"],
     { lasts: [800, 4_000] },
   ),
-  "cut-link": fault("degrade-links", "a link cut", replicaTargets, linkFaultOptions),
-  "cut-one-way": fault("degrade-links", "a link cut in one direction", replicaTargets, linkFaultOptions),
-  isolate: fault(
+  "cut-link": defineFault("degrade-links", "a link cut", replicaTargets, linkFaultOptions),
+  "cut-one-way": defineFault(
+    "degrade-links",
+    "a link cut in one direction",
+    replicaTargets,
+    linkFaultOptions,
+  ),
+  isolate: defineFault(
     "degrade-links",
     "a replica isolated from all other processes",
     replicaTargets,
     linkFaultOptions,
   ),
-  "isolate-one-way": fault(
+  "isolate-one-way": defineFault(
     "degrade-links",
     "a replica isolated in one direction",
     replicaTargets,
     linkFaultOptions,
   ),
-  "slow-links": fault("degrade-links", "a replica's links delayed", replicaTargets, linkFaultOptions),
-  "lossy-links": fault(
+  "slow-links": defineFault("degrade-links", "a replica's links delayed", replicaTargets, linkFaultOptions),
+  "lossy-links": defineFault(
     "degrade-links",
     "a replica's links delayed and lossy",
     replicaTargets,
     linkFaultOptions,
   ),
-  "failed-sync": fault("fail-sync", "a failed fsync", replicaTargets, { lasts: [3_000, 3_000] }),
-  "hung-disk": fault("hang-disk", "a disk that hangs", replicaTargets, { lasts: [300, 6_000] }),
-  "full-disk": fault("fill-disk", "a full disk", [...replicaTargets, "all replicas"], {
+  "failed-sync": defineFault("fail-sync", "a failed fsync", replicaTargets, { lasts: [3_000, 3_000] }),
+  "hung-disk": defineFault("hang-disk", "a disk that hangs", replicaTargets, { lasts: [300, 6_000] }),
+  "full-disk": defineFault("fill-disk", "a full disk", [...replicaTargets, "all replicas"], {
     lasts: [1_000, 6_000],
     affects: "space",
   }),
-  "flipped-bit": fault("damage-disk", "a bit flipped in a log", replicaTargets),
-  "torn-log": fault("damage-disk", "a truncated log", replicaTargets),
-  "lost-disk": fault("damage-disk", "a replica's disk, log or database lost", replicaTargets),
-  "clock-jump": fault("set-clock", "the wall clock set", ["all"], { affects: "clock" }),
-  "rolling-restart": fault("restart", "all processes restarted gracefully, one after another", ["all"]),
-  "hand-over": fault(
+  "flipped-bit": defineFault("damage-disk", "a bit flipped in a log", replicaTargets),
+  "torn-log": defineFault("damage-disk", "a truncated log", replicaTargets),
+  "lost-disk": defineFault("damage-disk", "a replica's disk, log or database lost", replicaTargets),
+  "clock-jump": defineFault("set-clock", "the wall clock set", ["all"], { affects: "clock" }),
+  "rolling-restart": defineFault("restart", "all processes restarted gracefully, one after another", ["all"]),
+  "hand-over": defineFault(
     "hand-over",
     "leadership transferred to the highest id, and one of the two replicas killed or paused",
     ["leader and follower"],
   ),
-} as const satisfies Record<(typeof faultNames)[number], Fault>;
+} as const satisfies Record<(typeof faultNames)[number], FaultDefinition>;
 
 export type FaultKind = keyof typeof faultKinds;
 
@@ -155,9 +162,9 @@ export const allFaultKinds = Object.keys(faultKinds) as readonly FaultKind[];
  * The roles or shared resources that a fault occupies with this target. Two faults may overlap in time only if these
  * are disjoint.
  */
-export function affectedBy(kind: FaultKind, target: Target): readonly AffectedResource[] {
+export function resourcesAffectedBy(kind: FaultKind, target: FaultTarget): readonly AffectedResource[] {
   const { affects } = faultKinds[kind];
-  return affects === undefined ? rolesOf(target) : [affects];
+  return affects === undefined ? rolesOfTarget(target) : [affects];
 }
 
 /** Whether the fault loses or damages data on the target's disk. */
@@ -167,7 +174,7 @@ export const damagesDisk = (kind: FaultKind): boolean => faultKinds[kind].action
  * Parse `--faults`: `all`, or a comma-separated list of fault names or name prefixes (`kill`, `pause-leader`).
  * Returns the first unknown name if there is one.
  */
-export function chooseFaults(
+export function parseFaultsFlag(
   text: string,
 ): { readonly kinds: readonly FaultKind[] } | { readonly unknown: string } {
   if (text === "all") return { kinds: allFaultKinds };

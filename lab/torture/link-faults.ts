@@ -26,8 +26,8 @@ export interface LinkFaultPlan {
   readonly slow?: { readonly delayMs: number; readonly loss: number };
 }
 
-const slowMs = { low: 5, high: 400 } as const;
-const lossMax = 0.3;
+const linkDelayRangeMs = { low: 5, high: 400 } as const;
+const maxLossProbability = 0.3;
 
 /** Plans a link fault for the replica `name`; `others` are all processes that it communicates with, at least one. */
 export function planLinkFault(
@@ -37,8 +37,10 @@ export function planLinkFault(
   random: Random,
 ): LinkFaultPlan {
   if (kind === "slow-links" || kind === "lossy-links") {
-    const delayMs = Math.round(slowMs.low * (slowMs.high / slowMs.low) ** random());
-    const loss = kind === "slow-links" ? 0 : Math.round(random() * lossMax * 100) / 100;
+    const delayMs = Math.round(
+      linkDelayRangeMs.low * (linkDelayRangeMs.high / linkDelayRangeMs.low) ** random(),
+    );
+    const loss = kind === "slow-links" ? 0 : Math.round(random() * maxLossProbability * 100) / 100;
     return { description: `${delayMs} ms, loss ${loss}`, cuts: [], slow: { delayMs, loss } };
   }
   const { peers, oneWay } = cutKinds[kind];

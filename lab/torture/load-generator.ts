@@ -33,7 +33,7 @@ export interface LoadOptions {
   readonly seed?: number;
 }
 
-const clientsPerKind = 1_000;
+const clientIdsPerKind = 1_000;
 /** Pipelined readers for each front-end. */
 const pipelinedReadersPerEndpoint = 3;
 const pipelinedListShare = 0.05;
@@ -42,11 +42,11 @@ const pipelinedListShare = 0.05;
  */
 const crossReadWithinNs = 2e9;
 const crossReadPollMs = 2;
-const hotShare = 0.7;
+const hotItemProbability = 0.7;
 /** After each line of a random order, the probability that another line follows. */
-const anotherLineShare = 0.15;
-const cancelledShare = 0.2;
-const verifiers = 32;
+const extraLineProbability = 0.15;
+const cancelProbability = 0.2;
+const verifierCount = 32;
 
 /** A client that repeats one step until the load stops. */
 interface LoadClient {
@@ -60,8 +60,8 @@ export class LoadGenerator {
   readonly #seed: number;
   readonly #stopping = new AbortController();
   readonly #loops: Promise<void>[] = [];
-  readonly #pipelined: PipelinedReader[] = [];
-  readonly #background = new Set<Promise<unknown>>();
+  readonly #pipelinedReaders: PipelinedReader[] = [];
+  readonly #backgroundRequests = new Set<Promise<unknown>>();
   /** The first unexpected error of any client. It stops the load, and `waitForOrders` and `stop` rethrow it. */
   #failure: unknown;
   /** How often a change was first seen at one front-end and then immediately read at another. */
@@ -74,8 +74,8 @@ export class LoadGenerator {
     this.#seed = options.seed ?? 0;
     const orders = rate === undefined ? undefined : new Pacer(rate, monotonicNs);
     const reads = readRate === undefined ? undefined : new Pacer(readRate, monotonicNs);
-    this.#startLoops(0, writers, orders, (loadClient) => this.#write(loadClient));
-    this.#startLoops(1, readers, reads, (loadClient) => this.#read(loadClient));
+    this.#startLoops(0, writers, orders, (loadClient) => this.#runWriterStep(loadClient));
+    this.#startLoops(1, readers, reads, (loadClient) => this.#runReaderStep(loadClient));
     this.#startLoops(2, crossReaders, undefined, (loadClient) => this.#crossRead(loadClient));
     if (pipelinedEveryMs > 0) {
       for (let i = 0; i < pipelinedReadersPerEndpoint * recorder.endpoints.length; i++)
@@ -86,10 +86,10 @@ export class LoadGenerator {
   /** Stop all clients, then query every placed order once more. */
   async stop(): Promise<void> {
     this.#stopping.abort();
-    for (const reader of this.#pipelined) reader.close();
-    await Promise.all([...this.#loops, ...this.#background]);
+    for (const reader of this.#pipelinedReaders) reader.close();
+    await Promise.all([...this.#loops, ...this.#backgroundRequests]);
     if (this.#failure !== undefined) throw this.#failure;
-    const { placed, endpoints } = this.#recorder;
+    const { placedOrderNumbers: placed, endpoints } = this.#recorder;
     let next = 0;
     const verify = async (client: number): Promise<void> => {
       while (next < placed.length) {
@@ -97,14 +97,14 @@ export class LoadGenerator {
         await this.#recorder.query(client, endpoint, present(placed[next++], "a number"));
       }
     };
-    await Promise.all(Array.from({ length: verifiers }, (_, i) => verify(4 * clientsPerKind + i)));
+    await Promise.all(Array.from({ length: verifierCount }, (_, i) => verify(4 * clientIdsPerKind + i)));
     for (const endpoint of endpoints) await this.#recorder.list(0, endpoint, undefined);
   }
 
   /** Stop without waiting for answers, because the market is about to end. */
   abandon(): void {
     this.#stopping.abort();
-    for (const reader of this.#pipelined) reader.close();
+    for (const reader of this.#pipelinedReaders) reader.close();
   }
 
   #fail(error: unknown): void {
@@ -121,12 +121,12 @@ export class LoadGenerator {
     const { signal } = this.#stopping;
     this.#recorder.endpoints.forEach((endpoint, i) => {
       for (let n = 0; n < count; n++) {
-        const client = kind * clientsPerKind + n * this.#recorder.endpoints.length + i;
-        const loadClient = { client, endpoint, random: this.#randomOf(client) };
+        const client = kind * clientIdsPerKind + n * this.#recorder.endpoints.length + i;
+        const loadClient = { client, endpoint, random: this.#randomForClient(client) };
         const loop = async (): Promise<void> => {
           while (!signal.aborted) {
-            // `take` rejects only when the load is stopped, which the next line checks.
-            await pacer?.take(signal).catch(() => undefined);
+            // `waitForSlot` rejects only when the load is stopped, which the next line checks.
+            await pacer?.waitForSlot(signal).catch(() => undefined);
             if (!signal.aborted) await step(loadClient);
           }
         };
@@ -135,20 +135,21 @@ export class LoadGenerator {
     });
   }
 
-  #randomOf(client: number): Random {
+  #randomForClient(client: number): Random {
     return seededRandom((this.#seed % 2 ** 20) * 2 ** 32 + client);
   }
 
-  #name(random: Random): string {
-    const from = random() < hotShare ? hotItems : itemNames;
+  #drawItemName(random: Random): string {
+    const from = random() < hotItemProbability ? hotItems : itemNames;
     return present(from[integerBetween(random, 0, from.length - 1)], "a name");
   }
 
-  async #write({ client, endpoint, random }: LoadClient): Promise<void> {
+  async #runWriterStep({ client, endpoint, random }: LoadClient): Promise<void> {
     const line = (name: string) => ({ name, quantity: integerBetween(random, 1, 10) });
-    const name = this.#name(random);
+    const name = this.#drawItemName(random);
     const lines = [line(name)];
-    while (random() < anotherLineShare) lines.push(line(random() < 0.5 ? name : this.#name(random)));
+    while (random() < extraLineProbability)
+      lines.push(line(random() < 0.5 ? name : this.#drawItemName(random)));
     const placed = await this.#recorder.order(client, endpoint, {
       lines,
       type: random() < 0.55 ? "buy" : "sell",
@@ -157,21 +158,21 @@ export class LoadGenerator {
     if (placed === undefined) return;
     // Requests to the other front-end are not awaited, so that orders at this front-end continue while the other is
     // paused.
-    const other = this.#recorder.other(endpoint);
+    const other = this.#recorder.nextEndpoint(endpoint);
     // Cancel only orders of rarely used items: cancellations would make the linearizability search on a busy item too
     // expensive.
-    if (dice > 1 - cancelledShare && !lines.some((one) => hotItems.includes(one.name))) {
+    if (dice > 1 - cancelProbability && !lines.some((one) => hotItems.includes(one.name))) {
       this.#runInBackground(this.#recorder.cancel(client, other, placed));
       return;
     }
     if (dice > 0.1) return;
     if (dice < 0.05) this.#runInBackground(this.#recorder.query(client, other, placed.number));
-    else this.#runInBackground(this.#recorder.item(client, other, name));
+    else this.#runInBackground(this.#recorder.lookUpItem(client, other, name));
   }
 
-  async #read({ client, endpoint, random }: LoadClient): Promise<void> {
+  async #runReaderStep({ client, endpoint, random }: LoadClient): Promise<void> {
     const recorder = this.#recorder;
-    const other = recorder.other(endpoint);
+    const other = recorder.nextEndpoint(endpoint);
     const dice = random();
     if (dice < 0.04) {
       const topic = random() < 0.8 ? topics[integerBetween(random, 0, topics.length - 1)] : undefined;
@@ -182,17 +183,17 @@ export class LoadGenerator {
       await recorder.query(client, endpoint, number);
       await recorder.query(client, other, number);
     } else {
-      const name = this.#name(random);
-      await recorder.item(client, endpoint, name);
-      await recorder.item(client, other, name);
+      const name = this.#drawItemName(random);
+      await recorder.lookUpItem(client, endpoint, name);
+      await recorder.lookUpItem(client, other, name);
     }
   }
 
   async #crossRead({ client, endpoint, random }: LoadClient): Promise<void> {
-    const other = this.#recorder.other(endpoint);
+    const other = this.#recorder.nextEndpoint(endpoint);
     const [from, to] = random() < 0.5 ? [endpoint, other] : [other, endpoint];
     if (random() < 0.1) await this.#crossReadOrder(client, from, to);
-    else await this.#crossReadItem(client, from, to, this.#name(random), random() < 0.8);
+    else await this.#crossReadItem(client, from, to, this.#drawItemName(random), random() < 0.8);
   }
 
   /** Polls an item until its state changes, and then reads it at another front-end. */
@@ -204,16 +205,16 @@ export class LoadGenerator {
     byTopic: boolean,
   ): Promise<void> {
     const recorder = this.#recorder;
-    const before = await recorder.item(client, from, name);
+    const before = await recorder.lookUpItem(client, from, name);
     const isChanged = await this.#pollFor(async () => {
-      const now = await recorder.item(client, from, name);
+      const now = await recorder.lookUpItem(client, from, name);
       if (now === undefined || before === undefined) return undefined;
       return now.position !== before.position || now.quantity !== before.quantity;
     });
     if (!isChanged) return;
     this.crossReads++;
     const topic = byTopic ? topicOf(name) : undefined;
-    await Promise.all([recorder.item(client, to, name), recorder.list(client, to, topic)]);
+    await Promise.all([recorder.lookUpItem(client, to, name), recorder.list(client, to, topic)]);
   }
 
   /** Polls the next order number until an order has it, and then reads the order at another front-end. */
@@ -240,18 +241,18 @@ export class LoadGenerator {
 
   #startPipelinedReader(number: number, everyMs: number): void {
     const recorder = this.#recorder;
-    const client = 3 * clientsPerKind + number;
-    const random = this.#randomOf(client);
+    const client = 3 * clientIdsPerKind + number;
+    const random = this.#randomForClient(client);
     const endpoint = present(recorder.endpoints[number % recorder.endpoints.length], "a front-end");
     const path = (): string => {
-      const name = this.#name(random);
+      const name = this.#drawItemName(random);
       return random() < pipelinedListShare ? endpoint.listPath(topicOf(name)) : endpoint.itemPath(name);
     };
     const reader = new PipelinedReader(endpoint.port, everyMs, path, (answer) => {
       this.pipelinedReads++;
-      this.#runInBackground(recorder.pipelined(client, endpoint, answer));
+      this.#runInBackground(recorder.recordPipelinedRead(client, endpoint, answer));
     });
-    this.#pipelined.push(reader);
+    this.#pipelinedReaders.push(reader);
   }
 
   /** Lets a request complete in the background. `stop` waits for it, and its failure stops the load. */
@@ -259,13 +260,13 @@ export class LoadGenerator {
     if (request === undefined) return;
     const left: Promise<unknown> = request
       .catch((error: unknown) => this.#fail(error))
-      .finally(() => this.#background.delete(left));
-    this.#background.add(left);
+      .finally(() => this.#backgroundRequests.delete(left));
+    this.#backgroundRequests.add(left);
   }
 
   /** Waits until `orders` more writes (orders or cancellations) have been answered. Throws after `withinMs`. */
   async waitForOrders(orders: number, withinMs = 60_000): Promise<void> {
-    const { answered } = this.#recorder;
+    const { writeAnswerTimesNs: answered } = this.#recorder;
     const target = answered.length + orders;
     const until = performance.now() + withinMs;
     while (answered.length < target) {

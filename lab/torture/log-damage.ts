@@ -7,7 +7,7 @@ import { integerBetween, type Random } from "../../src/lib/random.ts";
  * The most bytes that `tearLog` cuts off the last segment. Every record is longer, so the cut always falls inside the
  * last record.
  */
-const lastBytesTorn = 40;
+const maxTornTailBytes = 40;
 
 export interface Segment {
   readonly path: string;
@@ -24,7 +24,7 @@ export function logFiles(replica: string): readonly string[] {
 }
 
 /** Reads those of a replica's log segments that contain records, oldest first. */
-export function segmentsOf(replica: string): readonly Segment[] {
+export function readUsedSegments(replica: string): readonly Segment[] {
   const segments = logFiles(replica).map((path) => {
     const bytes = readFileSync(path);
     let end = bytes.length;
@@ -39,7 +39,7 @@ export function segmentsOf(replica: string): readonly Segment[] {
  * padding between records.
  */
 export function flipBit(replica: string, random: Random): string {
-  const segments = segmentsOf(replica);
+  const segments = readUsedSegments(replica);
   const segment = segments[integerBetween(random, 0, segments.length - 1)];
   if (segment === undefined) return "no log to damage";
   const { path, bytes, end } = segment;
@@ -56,13 +56,15 @@ export function flipBit(replica: string, random: Random): string {
  * cannot be told from a log that was never longer.
  */
 export function tearLog(replica: string, random: Random): string {
-  const segments = segmentsOf(replica);
+  const segments = readUsedSegments(replica);
   const index = random() < 0.5 ? segments.length - 1 : integerBetween(random, 0, segments.length - 1);
   const segment = segments[index];
   if (segment === undefined) return "no log to damage";
   const { path, end } = segment;
   const isLast = index === segments.length - 1;
-  const length = isLast ? end - integerBetween(random, 1, lastBytesTorn) : integerBetween(random, 0, end - 1);
+  const length = isLast
+    ? end - integerBetween(random, 1, maxTornTailBytes)
+    : integerBetween(random, 0, end - 1);
   truncateSync(path, length);
   return `${path} cut to ${length} of ${end} bytes${isLast ? ", the last segment" : ""}`;
 }

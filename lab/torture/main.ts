@@ -7,16 +7,16 @@ import { cpSync, mkdtempSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { Market } from "../harness/market.ts";
-import type { Injected } from "./fault-injector.ts";
+import type { InjectedFault } from "./fault-injector.ts";
 import type { FaultKind } from "./fault-kinds.ts";
 import { Nemesis } from "./nemesis.ts";
-import { type RecordedRun, runRecorded } from "./recorded-run.ts";
-import { countEvents, type Gaps, type TortureReport, warningsIn } from "./report.ts";
-import { cannotMount, ResizableDisk } from "./resizable-disk.ts";
+import { type RecordedRun, runRecordedLoad } from "./recorded-run.ts";
+import { countEvents, distinctWarnings, type TortureReport, type WriteGapStats } from "./report.ts";
+import { ResizableDisk, whyCannotMount } from "./resizable-disk.ts";
 import { type ClusterShape, hasTarget } from "./schedule.ts";
-import { cannotInjectSyncFaults } from "./sync-faults.ts";
+import { whyCannotInjectSyncFaults } from "./sync-faults.ts";
 import { hotItems, testMarket } from "./test-market.ts";
-import { cannotSetClock, WallClock } from "./wall-clock.ts";
+import { WallClock, whyCannotSetClock } from "./wall-clock.ts";
 import { longestGapMs, quantile } from "./write-gaps.ts";
 
 export interface TortureOptions extends ClusterShape {
@@ -32,10 +32,10 @@ export interface TortureOptions extends ClusterShape {
 }
 
 /** A pause in answered orders is attributed to a fault if it ends during the fault or within this time after it. */
-const gapWithinNs = 5e9;
+const gapAttributionWindowNs = 5e9;
 /** The size of each replica's in-memory disk (tmpfs). Only the data actually written takes memory. */
 const diskMebibytes = 4_096;
-const directReaders = { items: hotItems, readersPerReplica: 2, askEveryMs: 40 } as const;
+const directReaderSettings = { items: hotItems, readersPerReplica: 2, askEveryMs: 40 } as const;
 /**
  * Small limits that provoke rare code paths. A short log in small segments makes replicas catch up by snapshot, and
  * disks fill up quickly. A cache with fewer entries than there are items causes evictions.
@@ -43,21 +43,21 @@ const directReaders = { items: hotItems, readersPerReplica: 2, askEveryMs: 40 } 
 const tightLimits = { logKeep: 0, logSegment: 0.0625, cache: 64 } as const;
 
 /** For each fault that needs an external tool or privilege: why it cannot run on this machine, or false if it can. */
-const missingTools: Partial<Record<FaultKind, string | false>> = {
-  "failed-sync": cannotInjectSyncFaults,
-  "hung-disk": cannotInjectSyncFaults,
-  "full-disk": cannotMount,
-  "clock-jump": cannotSetClock,
+const unavailableReasonByFault: Partial<Record<FaultKind, string | false>> = {
+  "failed-sync": whyCannotInjectSyncFaults,
+  "hung-disk": whyCannotInjectSyncFaults,
+  "full-disk": whyCannotMount,
+  "clock-jump": whyCannotSetClock,
 };
 
-function countKinds(of: readonly { readonly kind: FaultKind }[]): Partial<Record<FaultKind, number>> {
+function countByFaultKind(of: readonly { readonly kind: FaultKind }[]): Partial<Record<FaultKind, number>> {
   const counts: Partial<Record<FaultKind, number>> = {};
   for (const { kind } of of) counts[kind] = (counts[kind] ?? 0) + 1;
   return counts;
 }
 
-function gapsAfter(faults: readonly Injected[], answered: readonly number[]): Gaps {
-  const gaps = faults.map(({ from, to }) => longestGapMs(answered, from, to + gapWithinNs));
+function writeGapsAfterFaults(faults: readonly InjectedFault[], answered: readonly number[]): WriteGapStats {
+  const gaps = faults.map(({ from, to }) => longestGapMs(answered, from, to + gapAttributionWindowNs));
   return {
     count: gaps.length,
     p50: quantile(gaps, 0.5),
@@ -67,12 +67,12 @@ function gapsAfter(faults: readonly Injected[], answered: readonly number[]): Ga
 }
 
 /** Draws a random seed, for a run without `--seed`. */
-export function newSeed(): number {
+export function randomSeed(): number {
   return randomInt(2 ** 32);
 }
 
 /** Moves each replica to its own in-memory disk, which the `full-disk` fault can fill. This restarts the market. */
-async function separateDisks(market: Market, disks: Map<string, ResizableDisk>): Promise<void> {
+async function moveReplicasToOwnDisks(market: Market, disks: Map<string, ResizableDisk>): Promise<void> {
   const replicas = await market.processes("order");
   await market.stop();
   for (const { name } of replicas) {
@@ -94,7 +94,7 @@ function copyFromOwnDisk(directory: string): void {
 }
 
 /** Divides the clients into writers, readers and cross readers, and returns the number of each per front-end. */
-function clientsOf({ clients, frontends }: TortureOptions) {
+function clientCountsPerFrontend({ clients, frontends }: TortureOptions) {
   const each = Math.max(1, Math.round(clients / frontends));
   const crossReaders = Math.max(1, Math.round(each / 6));
   const readers = Math.max(1, Math.round(each / 3));
@@ -102,16 +102,23 @@ function clientsOf({ clients, frontends }: TortureOptions) {
 }
 
 /** Computes the report's statistics from the injected faults and the recorded run. */
-function figuresOf(
+function reportStatistics(
   { rounds, injected, skipped }: Nemesis,
   { seconds, recorder, load, directReads, judged, undecided, events }: RecordedRun,
 ) {
-  const { answered, placed, refused, cancelled, counts, resent } = recorder;
+  const {
+    writeAnswerTimesNs: answered,
+    placedOrderNumbers: placed,
+    refused,
+    cancelled,
+    readCounts: counts,
+    resent,
+  } = recorder;
   const leaderFaults = injected.filter(({ leader }) => leader);
   return {
     seconds: Math.round(seconds * 10) / 10,
     rounds,
-    passedOver: countKinds(skipped),
+    passedOver: countByFaultKind(skipped),
     happened: countEvents(events),
     operations: {
       judged: judged.operations,
@@ -127,9 +134,9 @@ function figuresOf(
       deliveries: load.crossReads,
       ordersResent: resent,
     },
-    leaderGaps: gapsAfter(leaderFaults, answered),
+    leaderGaps: writeGapsAfterFaults(leaderFaults, answered),
     longestGapMs: longestGapMs(answered),
-    warnings: warningsIn(events),
+    warnings: distinctWarnings(events),
   };
 }
 
@@ -144,7 +151,9 @@ export async function torture(
   signal: AbortSignal,
 ): Promise<TortureReport> {
   const whyNot = (kind: FaultKind): string | false =>
-    hasTarget(kind, options) ? (missingTools[kind] ?? false) : "has no target in a market of this size";
+    hasTarget(kind, options)
+      ? (unavailableReasonByFault[kind] ?? false)
+      : "has no target in a market of this size";
   const notRun = options.kinds.flatMap((kind) => {
     const why = whyNot(kind);
     return why === false ? [] : [{ kind, why }];
@@ -172,15 +181,15 @@ export async function torture(
       environment,
     });
     market = tortured;
-    if (kinds.includes("full-disk")) await separateDisks(tortured, disks);
+    if (kinds.includes("full-disk")) await moveReplicasToOwnDisks(tortured, disks);
     print(`seed ${seed}, market at ${tortured.url}, data in ${tortured.data}`);
     const nemesis = new Nemesis({ ...options, kinds }, print);
     const history = record === undefined ? tortured.file("history.jsonl") : resolve(record);
     keep = true;
-    const run = await runRecorded(
+    const run = await runRecordedLoad(
       tortured,
       {
-        ...clientsOf(options),
+        ...clientCountsPerFrontend(options),
         rate,
         readRate: rate / 2,
         pipelinedEveryMs: 25,
@@ -188,7 +197,7 @@ export async function torture(
         history,
         urls: await tortured.frontendUrls(),
         verify: { linearizable: true },
-        directReaders,
+        directReaders: directReaderSettings,
         tools: { disks, clock },
         print,
       },
@@ -198,11 +207,11 @@ export async function torture(
     const anomalies = [...nemesis.anomalies, ...run.anomalies];
     keep = anomalies.length > 0;
     return {
-      ...figuresOf(nemesis, run),
+      ...reportStatistics(nemesis, run),
       seed,
       shape,
       disks: disks.size > 0 ? "in memory, one for each replica" : "the machine's",
-      faults: { ...none, ...countKinds(nemesis.injected) },
+      faults: { ...none, ...countByFaultKind(nemesis.injected) },
       notRun,
       anomalies,
       ...(keep || record !== undefined ? { history } : {}),

@@ -5,13 +5,13 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../harness/market.ts";
-import type { Injected, SkippedFault } from "./fault-injector.ts";
+import type { InjectedFault, SkippedFault } from "./fault-injector.ts";
 import type { FaultKind } from "./fault-kinds.ts";
-import { type RunContext, whyUnhealthy } from "./recorded-run.ts";
-import { type ClusterShape, type PlannedFault, schedule } from "./schedule.ts";
+import { type RunContext, waitForHealthOrExplain } from "./recorded-run.ts";
+import { type ClusterShape, generateFaultRounds, type PlannedFault } from "./schedule.ts";
 
 const ordersBetweenRounds = 10;
-const ordersWithinMs = 60_000;
+const ordersTimeoutMs = 60_000;
 
 export interface NemesisOptions extends ClusterShape {
   readonly seed: number;
@@ -21,7 +21,7 @@ export interface NemesisOptions extends ClusterShape {
 
 export class Nemesis {
   rounds = 0;
-  readonly injected: Injected[] = [];
+  readonly injected: InjectedFault[] = [];
   readonly skipped: SkippedFault[] = [];
   /** Describes the market's failure to recover, if that ended the run early; otherwise empty. */
   readonly anomalies: string[] = [];
@@ -51,7 +51,7 @@ export class Nemesis {
         this.#print(`${at}${outcome.description}`);
       }
     };
-    for (const round of schedule(seed, kinds, this.#options)) {
+    for (const round of generateFaultRounds(seed, kinds, this.#options)) {
       if (performance.now() - began > seconds * 1_000 || signal.aborted) break;
       this.rounds++;
       // Wait for all of the round's faults even if one throws, so that each of them is undone.
@@ -59,13 +59,13 @@ export class Nemesis {
       const failed = ended.find((end) => end.status === "rejected");
       if (failed !== undefined) throw failed.reason;
       if (round.waitsForRecovery) {
-        const why = await whyUnhealthy(market);
+        const why = await waitForHealthOrExplain(market);
         if (why !== undefined) {
           this.anomalies.push(`P6 ${why}, after ${round.faults.map(({ kind }) => kind).join(", ")}`);
           break;
         }
         injector.markAllHealthy();
-        await load.waitForOrders(ordersBetweenRounds, ordersWithinMs);
+        await load.waitForOrders(ordersBetweenRounds, ordersTimeoutMs);
       }
       await sleep(round.restMs);
     }

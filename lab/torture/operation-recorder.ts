@@ -18,20 +18,20 @@ import type {
   Side,
 } from "../../src/client/types.ts";
 import { present } from "../../src/lib/assert.ts";
-import { type RecordedOperation, Recorder } from "../shopper/recorder.ts";
+import { HistoryRecorder, type RecordedOperation } from "../shopper/recorder.ts";
 import type { PipelinedAnswer } from "./pipelined-reader.ts";
 
 /**
  * Timeouts for a write at one front-end. When the deadline passes without an answer, the write is retried at the next
  * front-end.
  */
-const changeTimes = { attemptTimeoutMs: 1_000, deadlineMs: 1_500 } as const;
+const writeTimeouts = { attemptTimeoutMs: 1_000, deadlineMs: 1_500 } as const;
 const giveUpAfterMs = 60_000;
 /**
  * Timeouts for reads. A read is never retried at another front-end, because the interesting reads are those that a
  * paused front-end finds when it resumes. The deadline is long enough to outlast several faults in a row.
  */
-const readTimes = { attemptTimeoutMs: 5_000, deadlineMs: 60_000 } as const;
+const readTimeouts = { attemptTimeoutMs: 5_000, deadlineMs: 60_000 } as const;
 const errorsShownMax = 20;
 
 export interface OperationRecorderOptions {
@@ -50,14 +50,14 @@ export class Endpoint {
   readonly reads: BazaarClient;
   readonly port: number;
   /** The number of answered reads for each value of the reply's `X-Cache` header. */
-  readonly caches = new Map<string, number>();
+  readonly readCountsByCacheResult = new Map<string, number>();
   readonly #resource: string;
 
   constructor(url: string, resource: string) {
     this.port = Number(new URL(url).port);
     this.#resource = resource;
-    this.changes = new BazaarClient({ url, resource, connections: 256, ...changeTimes });
-    this.reads = new BazaarClient({ url, resource, connections: 256, ...readTimes });
+    this.changes = new BazaarClient({ url, resource, connections: 256, ...writeTimeouts });
+    this.reads = new BazaarClient({ url, resource, connections: 256, ...readTimeouts });
   }
 
   itemPath(name: string): string {
@@ -83,32 +83,39 @@ export interface OrderRequest {
 export interface PlacedOrder {
   readonly number: number;
   /** The order's side, items and quantities, in the format of a recorded history. */
-  readonly facts: OrderFacts;
+  readonly facts: RecordedOrderFields;
 }
 
-type OrderFacts = Pick<RecordedOperation, "item" | "side" | "quantity" | "lines">;
+type RecordedOrderFields = Pick<RecordedOperation, "item" | "side" | "quantity" | "lines">;
 type ReadKind = "read" | "list" | "query";
 
-const stateOf = ({ quantity, volume, priceMinor }: Item) => ({ quantity, volume, priceMinor });
-const rowsOf = (items: readonly Item[]) => items.map((item) => ({ item: item.name, ...stateOf(item) }));
+const itemValues = ({ quantity, volume, priceMinor }: Item) => ({ quantity, volume, priceMinor });
+const toListRows = (items: readonly Item[]) =>
+  items.map((item) => ({ item: item.name, ...itemValues(item) }));
 
-function orderFacts(side: Side, lines: NonNullable<RecordedOperation["lines"]>): OrderFacts {
+function recordedOrderFields(
+  side: Side,
+  lines: NonNullable<RecordedOperation["lines"]>,
+): RecordedOrderFields {
   const [only, ...more] = lines;
   return more.length === 0 ? { side, item: only?.item, quantity: only?.quantity } : { side, lines };
 }
 
 /** Converts an order from an answer into history fields. For a single-line order, the price goes into `value`. */
-function answeredOrderFields({ side, lines }: Order): OrderFacts & Pick<RecordedOperation, "value"> {
+function answeredOrderFields({ side, lines }: Order): RecordedOrderFields & Pick<RecordedOperation, "value"> {
   const told = lines.map(({ name, quantity, priceMinor }) => ({ item: name, quantity, priceMinor }));
   const value = told.length === 1 ? { value: { priceMinor: told[0]?.priceMinor } } : {};
-  return { ...orderFacts(side, told), ...value };
+  return { ...recordedOrderFields(side, told), ...value };
 }
 
 /**
  * Converts a refusal into history fields. If the order has several items, the reason is omitted, because the reply does
  * not say which item caused it.
  */
-function refusalOf({ reason, available }: Refused, { lines = [] }: OrderFacts): Partial<RecordedOperation> {
+function refusalFields(
+  { reason, available }: Refused,
+  { lines = [] }: RecordedOrderFields,
+): Partial<RecordedOperation> {
   const items = new Set(lines.map(({ item }) => item));
   if (items.size > 1) return {};
   const [item] = items;
@@ -122,16 +129,16 @@ function refusalOf({ reason, available }: Refused, { lines = [] }: OrderFacts): 
 export class OperationRecorder {
   /** The front-ends. This list is never empty. */
   readonly endpoints: readonly Endpoint[];
-  readonly #recorder: Recorder;
+  readonly #recorder: HistoryRecorder;
   /** The time in nanoseconds at which each write was answered, including refused ones. */
-  readonly answered: number[] = [];
-  readonly placed: number[] = [];
+  readonly writeAnswerTimesNs: number[] = [];
+  readonly placedOrderNumbers: number[] = [];
   readonly errors: string[] = [];
   errorsTotal = 0;
   refused = 0;
   cancelled = 0;
   /** The number of answered reads of each kind. */
-  readonly counts: Record<ReadKind, number> = { read: 0, list: 0, query: 0 };
+  readonly readCounts: Record<ReadKind, number> = { read: 0, list: 0, query: 0 };
   /** How often a write was retried at the next front-end. */
   resent = 0;
   replayed = 0;
@@ -141,7 +148,7 @@ export class OperationRecorder {
   nextNumber: number;
   #ended = false;
 
-  private constructor(endpoints: readonly Endpoint[], recorder: Recorder, nextNumber: number) {
+  private constructor(endpoints: readonly Endpoint[], recorder: HistoryRecorder, nextNumber: number) {
     this.endpoints = endpoints;
     this.#recorder = recorder;
     this.firstNumber = nextNumber;
@@ -154,7 +161,7 @@ export class OperationRecorder {
     const endpoints = urls.map((url) => new Endpoint(url, resource));
     try {
       const items = await present(endpoints[0], "a front-end").reads.allItems();
-      const recorder = await Recorder.create(file, { complete: true, initial: rowsOf(items) });
+      const recorder = await HistoryRecorder.create(file, { complete: true, initial: toListRows(items) });
       return new OperationRecorder(endpoints, recorder, nextNumber);
     } catch (error) {
       for (const endpoint of endpoints) endpoint.close();
@@ -166,7 +173,7 @@ export class OperationRecorder {
    * Looks up an item, records the read, and returns its log position and quantity. If there is no answer, it counts an
    * error and returns `undefined`.
    */
-  async item(
+  async lookUpItem(
     client: number,
     endpoint: Endpoint,
     name: string,
@@ -175,9 +182,9 @@ export class OperationRecorder {
       { client, op: "read", item: name },
       endpoint,
       (reads) => reads.item(name),
-      (answer) => (answer.kind === "found" ? { value: stateOf(answer.item) } : {}),
+      (answer) => (answer.kind === "found" ? { value: itemValues(answer.item) } : {}),
     );
-    if (result?.kind === "missing") this.error(`${name} was not found`);
+    if (result?.kind === "missing") this.recordError(`${name} was not found`);
     if (result?.kind !== "found") return undefined;
     return { position: result.facts.position ?? 0, quantity: result.item.quantity };
   }
@@ -188,7 +195,7 @@ export class OperationRecorder {
       { client, op: "list" },
       endpoint,
       (reads) => reads.items(topic === undefined ? {} : { topic }),
-      ({ items }) => ({ rows: rowsOf(items) }),
+      ({ items }) => ({ rows: toListRows(items) }),
     );
   }
 
@@ -221,10 +228,10 @@ export class OperationRecorder {
       answer = await call(endpoint.reads);
     } catch (error) {
       if (!(error instanceof ClientFailure)) throw error;
-      this.error(error.message);
+      this.recordError(error.message);
       return undefined;
     }
-    this.#count(what.op, endpoint, answer.facts.cache);
+    this.#countRead(what.op, endpoint, answer.facts.cache);
     await this.#record({ ...what, ...seen(answer) }, start, answer.facts);
     return answer;
   }
@@ -233,17 +240,21 @@ export class OperationRecorder {
    * Records the answer to a pipelined read. A 503 is ignored, because it honestly says that the front-end could not
    * answer in time.
    */
-  pipelined(client: number, endpoint: Endpoint, answer: PipelinedAnswer): Promise<void> | undefined {
+  recordPipelinedRead(
+    client: number,
+    endpoint: Endpoint,
+    answer: PipelinedAnswer,
+  ): Promise<void> | undefined {
     const { start, end, status, position, cache, body } = answer;
     if (status === 503) return undefined;
     if (status !== 200) throw new Error(`${answer.path} was answered ${status}: ${body}`);
     const at = { client, start, end, status, position };
     const { data } = parseBody(body);
     const op = Array.isArray(data) ? "list" : "read";
-    this.#count(op, endpoint, cache);
-    if (op === "list") return this.#recorder.add({ ...at, op, rows: rowsOf(parseItems(data)) });
+    this.#countRead(op, endpoint, cache);
+    if (op === "list") return this.#recorder.add({ ...at, op, rows: toListRows(parseItems(data)) });
     const item = parseItem(data);
-    return this.#recorder.add({ ...at, op, item: item.name, value: stateOf(item) });
+    return this.#recorder.add({ ...at, op, item: item.name, value: itemValues(item) });
   }
 
   /**
@@ -252,19 +263,19 @@ export class OperationRecorder {
    */
   async order(client: number, endpoint: Endpoint, request: OrderRequest): Promise<PlacedOrder | undefined> {
     const { lines, type } = request;
-    const asked = orderFacts(
+    const asked = recordedOrderFields(
       type,
       lines.map(({ name: item, quantity }) => ({ item, quantity })),
     );
     const [only, ...more] = lines;
     const sent = more.length > 0 || only === undefined ? request : { ...only, type };
-    const order = await this.#change(endpoint, { client, op: "order", ...asked }, (changes, key) =>
+    const order = await this.#sendWrite(endpoint, { client, op: "order", ...asked }, (changes, key) =>
       changes.order(sent, key),
     );
     if (order === undefined) return undefined;
     const { number } = order;
     this.nextNumber = Math.max(this.nextNumber, number + 1);
-    this.placed.push(number);
+    this.placedOrderNumbers.push(number);
     const { value: _, ...facts } = answeredOrderFields(order);
     return { number, facts };
   }
@@ -272,7 +283,7 @@ export class OperationRecorder {
   /** Cancels an order and records the result, which may be a refusal. */
   async cancel(client: number, endpoint: Endpoint, { number, facts }: PlacedOrder): Promise<void> {
     const what = { client, op: "cancel", number, ...facts } as const;
-    const order = await this.#change(endpoint, what, (changes, key) => changes.cancelOrder(number, key));
+    const order = await this.#sendWrite(endpoint, what, (changes, key) => changes.cancelOrder(number, key));
     if (order !== undefined) this.cancelled++;
   }
 
@@ -280,22 +291,22 @@ export class OperationRecorder {
    * Sends a write to `endpoint`, and then to each next front-end with the same idempotency key, until it is answered.
    * Returns the order from the answer, or `undefined` after a refusal or an error.
    */
-  async #change(
+  async #sendWrite(
     endpoint: Endpoint,
     what: Omit<RecordedOperation, "start" | "end" | "status">,
     call: (changes: BazaarClient, key: string) => Promise<OrderResult | CancelResult>,
   ): Promise<Order | undefined> {
     const asked = { ...what, key: randomBytes(16).toString("hex") };
     const began = monotonicNs();
-    for (let at = endpoint; ; at = this.other(at)) {
+    for (let at = endpoint; ; at = this.nextEndpoint(at)) {
       const start = monotonicNs();
       try {
         const result = await call(at.changes, asked.key);
-        this.answered.push(result.facts.endNs);
+        this.writeAnswerTimesNs.push(result.facts.endNs);
         if (result.facts.replayed) this.replayed++;
         if (result.kind === "refused") {
           if (what.op === "order") this.refused++;
-          await this.#record({ ...asked, ...refusalOf(result, asked) }, start, result.facts);
+          await this.#record({ ...asked, ...refusalFields(result, asked) }, start, result.facts);
           return undefined;
         }
         const { order } = result;
@@ -310,7 +321,7 @@ export class OperationRecorder {
         if (!error.definite) await this.add({ ...asked, start, end: monotonicNs(), status: null });
         const isOpen = error.code === "unreachable" || error.code === "outcome-unknown";
         if (!isOpen || monotonicNs() - began > giveUpAfterMs * 1e6) {
-          this.error(error.message);
+          this.recordError(error.message);
           return undefined;
         }
         this.resent++;
@@ -321,7 +332,7 @@ export class OperationRecorder {
   /**
    * Returns the front-end after `endpoint` in round-robin sequence, which is `endpoint` itself if there is only one.
    */
-  other(endpoint: Endpoint): Endpoint {
+  nextEndpoint(endpoint: Endpoint): Endpoint {
     const next = (this.endpoints.indexOf(endpoint) + 1) % this.endpoints.length;
     return present(this.endpoints[next], "a front-end");
   }
@@ -331,7 +342,7 @@ export class OperationRecorder {
     return this.#recorder.add(operation);
   }
 
-  error(message: string): void {
+  recordError(message: string): void {
     if (this.#ended) return;
     this.errorsTotal++;
     if (this.errors.length < errorsShownMax) this.errors.push(message);
@@ -345,8 +356,8 @@ export class OperationRecorder {
     await this.#recorder.close();
   }
 
-  #count(op: ReadKind, { caches }: Endpoint, cache = "none"): void {
-    this.counts[op]++;
+  #countRead(op: ReadKind, { readCountsByCacheResult: caches }: Endpoint, cache = "none"): void {
+    this.readCounts[op]++;
     caches.set(cache, (caches.get(cache) ?? 0) + 1);
   }
 

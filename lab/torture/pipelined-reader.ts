@@ -10,7 +10,7 @@
 import { connect, type Socket } from "node:net";
 import { monotonicNs } from "../../src/client/clock.ts";
 import { present } from "../../src/lib/assert.ts";
-import { type RawReply, replySplitter } from "../harness/reply-splitter.ts";
+import { createReplySplitter, type RawReply } from "../harness/reply-splitter.ts";
 
 export interface PipelinedAnswer {
   readonly path: string;
@@ -23,17 +23,17 @@ export interface PipelinedAnswer {
 }
 
 /** The maximum number of unanswered requests. At the limit, no more are sent. */
-const waitingMax = 500;
+const maxPendingRequests = 500;
 const reconnectMs = 50;
 
 export class PipelinedReader {
   readonly #port: number;
   readonly #nextPath: () => string;
-  readonly #answered: (answer: PipelinedAnswer) => void;
+  readonly #onAnswer: (answer: PipelinedAnswer) => void;
   readonly #timer: NodeJS.Timeout;
   #socket: Socket | undefined;
-  #reconnect: NodeJS.Timeout | undefined;
-  #waiting: { readonly path: string; readonly start: number }[] = [];
+  #reconnectTimer: NodeJS.Timeout | undefined;
+  #pendingRequests: { readonly path: string; readonly start: number }[] = [];
   #stopped = false;
 
   constructor(
@@ -44,26 +44,26 @@ export class PipelinedReader {
   ) {
     this.#port = port;
     this.#nextPath = nextPath;
-    this.#answered = answered;
+    this.#onAnswer = answered;
     this.#connect();
-    this.#timer = setInterval(() => this.#ask(), everyMs);
+    this.#timer = setInterval(() => this.#sendRead(), everyMs);
   }
 
   /** Stops reading and closes the connection. Unanswered reads need not be recorded, because a read has no effect. */
   close(): void {
     this.#stopped = true;
     clearInterval(this.#timer);
-    clearTimeout(this.#reconnect);
+    clearTimeout(this.#reconnectTimer);
     this.#socket?.destroy();
   }
 
   #connect(): void {
     const socket = connect({ port: this.#port, host: "127.0.0.1", noDelay: true });
     this.#socket = socket;
-    this.#waiting = [];
+    this.#pendingRequests = [];
     socket.setEncoding("latin1");
     let end = 0;
-    const split = replySplitter((reply) => this.#take(reply, end));
+    const split = createReplySplitter((reply) => this.#handleReply(reply, end));
     socket.on("data", (text: string) => {
       end = monotonicNs();
       split(text);
@@ -71,22 +71,27 @@ export class PipelinedReader {
     // Errors are expected when the front-end is killed. The `close` handler below reconnects.
     socket.on("error", () => undefined);
     socket.on("close", () => {
-      if (!this.#stopped) this.#reconnect = setTimeout(() => this.#connect(), reconnectMs);
+      if (!this.#stopped) this.#reconnectTimer = setTimeout(() => this.#connect(), reconnectMs);
     });
   }
 
-  #ask(): void {
+  #sendRead(): void {
     const socket = this.#socket;
-    if (socket === undefined || socket.connecting || socket.destroyed || this.#waiting.length > waitingMax)
+    if (
+      socket === undefined ||
+      socket.connecting ||
+      socket.destroyed ||
+      this.#pendingRequests.length > maxPendingRequests
+    )
       return;
     const path = this.#nextPath();
-    this.#waiting.push({ path, start: monotonicNs() });
+    this.#pendingRequests.push({ path, start: monotonicNs() });
     socket.write(`GET ${path} HTTP/1.1\r\nhost: bazaar\r\n\r\n`);
   }
 
-  #take({ status, body, header }: RawReply, end: number): void {
-    this.#answered({
-      ...present(this.#waiting.shift(), "a request for every answer"),
+  #handleReply({ status, body, header }: RawReply, end: number): void {
+    this.#onAnswer({
+      ...present(this.#pendingRequests.shift(), "a request for every answer"),
       end,
       status,
       position: Number(header("bazaar-position") ?? -1),

@@ -14,9 +14,9 @@ import { LoadGenerator, type LoadOptions } from "./load-generator.ts";
 import { OperationRecorder } from "./operation-recorder.ts";
 
 /** The time limit for the market to become healthy. It allows for recoveries and state copies on a busy machine. */
-const healthyWithinMs = 90_000;
-const stopWithinMs = 180_000;
-const stopMsPerOrder = 5;
+const healthyTimeoutMs = 90_000;
+const finalQueriesBaseTimeoutMs = 180_000;
+const finalQueriesTimeoutPerOrderMs = 5;
 /** The maximum length of a reported violation, in characters. */
 const violationCharactersMax = 8_000;
 
@@ -62,7 +62,7 @@ export interface RecordedRun {
  * Runs recorded load on `market` while `breakMarket` injects faults, and then checks the history and the replicas. A
  * failure during the load is returned as an anomaly, not thrown.
  */
-export async function runRecorded(
+export async function runRecordedLoad(
   market: Market,
   options: RecordedRunOptions,
   breakMarket: (running: RunContext) => Promise<void>,
@@ -83,7 +83,7 @@ export async function runRecorded(
   let directReads = 0;
   const direct =
     directReaders &&
-    new DirectReaders({ cluster: market.cluster, ports, ...directReaders }, (read) => {
+    new DirectReaders({ cluster: market.clusterName, ports, ...directReaders }, (read) => {
       directReads++;
       if (read.value === undefined) anomalies.push(`P4 a replica does not know ${read.item}`);
       // Ignore the error here: if the history cannot be written, `recorder.end` reports that.
@@ -97,11 +97,12 @@ export async function runRecorded(
     await breakMarket({ load, recorder, injector });
     seconds = (monotonicNs() - began) / 1e9;
     await injector.repairAll();
-    const why = await whyUnhealthy(market);
+    const why = await waitForHealthOrExplain(market);
     direct?.close();
     if (why === undefined) {
       print("no fault is active any more; querying every acknowledged order once more");
-      if (!(await stopInTime(load, recorder))) anomalies.push("P6 not every order could be queried in time");
+      if (!(await stopLoadWithinTimeout(load, recorder)))
+        anomalies.push("P6 not every order could be queried in time");
     } else {
       // The market does not answer, so do not wait for the clients. Check what they have seen so far.
       anomalies.push(`P6 ${why}, with no fault active`);
@@ -114,17 +115,17 @@ export async function runRecorded(
     direct?.close();
     await recorder.end();
   }
-  recorder.answered.sort((a, b) => a - b);
+  recorder.writeAnswerTimesNs.sort((a, b) => a - b);
   print("checking the recorded history and the replicas' states");
   const { errors, errorsTotal } = recorder;
   if (errorsTotal > 0) anomalies.push(`P6 ${errorsTotal} errors visible to clients: ${errors.join("; ")}`);
   const events = timeline.events.slice(firstEvent);
-  anomalies.push(...(await market.unexpectedEnds(timeline.events)));
+  anomalies.push(...(await market.findUnexpectedExits(timeline.events)));
   const verdict = await verifyHistory(history, { smallest: true, ...options.verify });
   if (verdict.kind !== "ok") {
     anomalies.push(`P1–P4, the history: ${formatVerdict(verdict).slice(0, violationCharactersMax)}`);
   }
-  const differences = await market.differences("--deep");
+  const differences = await market.findReplicaDifferences("--deep");
   if (differences !== "") anomalies.push(`P5 ${differences}`);
   const judged = verdict.kind === "unreadable" ? { operations: 0, unknown: 0 } : verdict;
   const items = (verdict.kind !== "unreadable" && verdict.linearizable?.items) || [];
@@ -136,16 +137,19 @@ export async function runRecorded(
  * Waits for the market to become healthy. Resolves to `undefined` if it does in time, and otherwise to a description of
  * its processes' states.
  */
-export async function whyUnhealthy(market: Market): Promise<string | undefined> {
-  return await market.untilHealthy(healthyWithinMs).then(
+export async function waitForHealthOrExplain(market: Market): Promise<string | undefined> {
+  return await market.untilHealthy(healthyTimeoutMs).then(
     () => undefined,
     (error: unknown) => (error instanceof Error ? error.message : String(error)),
   );
 }
 
 /** Stop all clients and query every order once more; false if that takes too long. */
-async function stopInTime(load: LoadGenerator, { placed }: OperationRecorder): Promise<boolean> {
-  const withinMs = stopWithinMs + placed.length * stopMsPerOrder;
+async function stopLoadWithinTimeout(
+  load: LoadGenerator,
+  { placedOrderNumbers: placed }: OperationRecorder,
+): Promise<boolean> {
+  const withinMs = finalQueriesBaseTimeoutMs + placed.length * finalQueriesTimeoutPerOrderMs;
   const late = sleep(withinMs, false, { ref: false });
   const isInTime = await Promise.race([load.stop().then(() => true), late]);
   if (!isInTime) load.abandon();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
-import { countEvents, warningsIn } from "./report.ts";
+import { countEvents, distinctWarnings } from "./report.ts";
 
 test("the torture report counts elections and resent orders from the events, and lists a repeated warning only once", () => {
   const warning = { kind: "warning", message: "no majority answers" } as const;
@@ -20,5 +20,5 @@ test("the torture report counts elections and resent orders from the events, and
   assert.equal(counts["replicas elected leader"], 1);
   assert.equal(counts["orders that front-ends sent again"], 7);
   assert.equal(counts["torn tails cut"], 0);
-  assert.deepEqual(warningsIn(events), ["order-1: no majority answers"]);
+  assert.deepEqual(distinctWarnings(events), ["order-1: no majority answers"]);
 });

@@ -3,7 +3,7 @@ import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import type { FaultKind } from "./fault-kinds.ts";
 
 /** Distribution of write gaps in milliseconds: how long no client got an answer to an order. */
-export interface Gaps {
+export interface WriteGapStats {
   readonly count: number;
   readonly p50: number;
   readonly p99: number;
@@ -45,7 +45,7 @@ export interface TortureReport {
     readonly ordersResent: number;
   };
   /** The distribution of the longest pause in answered orders after each fault that hit the leader. */
-  readonly leaderGaps: Gaps;
+  readonly leaderGaps: WriteGapStats;
   readonly longestGapMs: number;
   readonly warnings: readonly string[];
   /** A description of each violation that the run found. */
@@ -64,27 +64,29 @@ function countRows(
   return Object.entries(counts).map(([name, count]) => [name, `${count}`] as const);
 }
 
-function columns(rows: readonly (readonly [string, string])[]): readonly string[] {
+function formatTwoColumns(rows: readonly (readonly [string, string])[]): readonly string[] {
   const width = Math.max(0, ...rows.map(([left]) => left.length));
   return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`);
 }
 
-export function formatTorture(report: TortureReport): string {
+export function formatTortureReport(report: TortureReport): string {
   const { operations: all, shape, leaderGaps: gaps, anomalies } = report;
   const lines = [
     `torture of ${shape.orders} order replicas, ${shape.frontends} front-ends and ${shape.catalogs} catalogs for ${Math.round(report.seconds)} s, seed ${report.seed}; disks: ${report.disks}`,
     "",
     `faults, in ${report.rounds} rounds:`,
-    ...columns(countRows(report.faults)),
+    ...formatTwoColumns(countRows(report.faults)),
     ...report.notRun.map(({ kind, why }) => `  not run: ${kind}, because it ${why}`),
-    ...columns(countRows(report.passedOver).map(([kind, count]) => [`no target for ${kind}`, count])),
+    ...formatTwoColumns(
+      countRows(report.passedOver).map(([kind, count]) => [`no target for ${kind}`, count]),
+    ),
     "",
     "events:",
-    ...columns(countRows(report.happened)),
+    ...formatTwoColumns(countRows(report.happened)),
     ...report.warnings.map((warning) => `  warning from ${warning}`),
     "",
     "operations:",
-    ...columns([
+    ...formatTwoColumns([
       ["judged", `${all.judged}`],
       ["items whose search was given up", all.undecidedItems.join(", ") || "none"],
       [
@@ -146,7 +148,7 @@ export function countEvents(events: readonly TimelineEvent[]): Record<string, nu
 const warningsMax = 20;
 
 /** Distinct warnings of all processes. */
-export function warningsIn(events: readonly TimelineEvent[]): readonly string[] {
+export function distinctWarnings(events: readonly TimelineEvent[]): readonly string[] {
   const warnings = events.flatMap(({ process, event }) =>
     event.kind === "warning" ? [`${process}: ${event.message}`] : [],
   );

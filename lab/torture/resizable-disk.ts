@@ -16,7 +16,7 @@ function mountArguments(path: string, kibibytes: number): string[] {
 }
 
 /** Why this process cannot mount a tmpfs, or false if it can. */
-export const cannotMount: string | false =
+export const whyCannotMount: string | false =
   process.platform === "linux" && process.getuid?.() === 0
     ? false
     : `needs Linux and root, for: mount ${mountArguments("DIR", 8_192).join(" ")}`;
@@ -24,12 +24,12 @@ export const cannotMount: string | false =
 export class ResizableDisk {
   readonly path = mkdtempSync(join(tmpdir(), "bazaar-disk-"));
   readonly unmount: () => Promise<void>;
-  readonly #kibibytes: number;
+  readonly #fullSizeKibibytes: number;
 
   constructor(mebibytes: number) {
-    this.#kibibytes = mebibytes * 1024;
+    this.#fullSizeKibibytes = mebibytes * 1024;
     try {
-      execFileSync("mount", mountArguments(this.path, this.#kibibytes));
+      execFileSync("mount", mountArguments(this.path, this.#fullSizeKibibytes));
     } catch (error) {
       rmdirSync(this.path);
       throw error;
@@ -47,7 +47,7 @@ export class ResizableDisk {
       const spare = tries === 1 ? 0 : bsize * 2 ** tries;
       const kibibytes = Math.ceil((used + leave + spare) / bytesPerKibibyte);
       try {
-        return this.#resize(Math.min(kibibytes, this.#kibibytes));
+        return this.#resize(Math.min(kibibytes, this.#fullSizeKibibytes));
       } catch (error) {
         if (tries === fillTriesMax) throw error;
       }
@@ -56,7 +56,7 @@ export class ResizableDisk {
 
   /** Undoes `fill` by restoring the file system's original size. */
   free(): void {
-    this.#resize(this.#kibibytes);
+    this.#resize(this.#fullSizeKibibytes);
   }
 
   #resize(kibibytes: number): void {

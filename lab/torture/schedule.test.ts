@@ -1,44 +1,57 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { affectedBy, allFaultKinds, chooseFaults, damagesDisk, faultKinds } from "./fault-kinds.ts";
-import { type ClusterShape, hasTarget, minorityOf, type Round, schedule } from "./schedule.ts";
+import {
+  allFaultKinds,
+  damagesDisk,
+  faultKinds,
+  parseFaultsFlag,
+  resourcesAffectedBy,
+} from "./fault-kinds.ts";
+import {
+  type ClusterShape,
+  type FaultRound,
+  generateFaultRounds,
+  hasTarget,
+  maxMinoritySize,
+} from "./schedule.ts";
 
-const shape: ClusterShape = { orders: 3, frontends: 2, catalogs: 2 };
+const defaultClusterShape: ClusterShape = { orders: 3, frontends: 2, catalogs: 2 };
 
-function draw(seed: number, count: number, given: ClusterShape = shape): Round[] {
+function drawRounds(seed: number, count: number, given: ClusterShape = defaultClusterShape): FaultRound[] {
   const kinds = allFaultKinds.filter((kind) => hasTarget(kind, given));
-  const rounds: Round[] = [];
-  for (const round of schedule(seed, kinds, given)) if (rounds.push(round) === count) return rounds;
+  const rounds: FaultRound[] = [];
+  for (const round of generateFaultRounds(seed, kinds, given))
+    if (rounds.push(round) === count) return rounds;
   return rounds;
 }
 
-const shapes = fc.record({
+const clusterShapeArbitrary = fc.record({
   orders: fc.constantFrom(1, 3, 5),
   frontends: fc.integer({ min: 1, max: 4 }),
   catalogs: fc.integer({ min: 0, max: 3 }),
 });
 
 test("the same seed produces the same fault schedule, and a different seed a different one", () => {
-  assert.deepEqual(draw(7, 50), draw(7, 50));
-  assert.notDeepEqual(draw(7, 50), draw(8, 50));
+  assert.deepEqual(drawRounds(7, 50), drawRounds(7, 50));
+  assert.notDeepEqual(drawRounds(7, 50), drawRounds(8, 50));
 });
 
 test("faults in one round never hit the same role or resource, and damage at most a minority of the replicas' disks", () => {
   fc.assert(
-    fc.property(fc.nat(), shapes, (seed, given) => {
-      for (const { faults } of draw(seed, 40, given)) {
-        const affected = faults.flatMap(({ kind, target }) => affectedBy(kind, target));
+    fc.property(fc.nat(), clusterShapeArbitrary, (seed, given) => {
+      for (const { faults } of drawRounds(seed, 40, given)) {
+        const affected = faults.flatMap(({ kind, target }) => resourcesAffectedBy(kind, target));
         assert.equal(new Set(affected).size, affected.length);
         const harmed = faults.filter(({ kind }) => damagesDisk(kind)).length;
-        assert.ok(harmed <= minorityOf(given.orders));
+        assert.ok(harmed <= maxMinoritySize(given.orders));
       }
     }),
   );
 });
 
 test("after a round that damages a disk the schedule always waits for recovery, but after other rounds not always", () => {
-  const rounds = draw(1, 500);
+  const rounds = drawRounds(1, 500);
   const damaging = rounds.filter(({ faults }) => faults.some(({ kind }) => damagesDisk(kind)));
   assert.ok(damaging.length > 0);
   assert.ok(damaging.every(({ waitsForRecovery }) => waitsForRecovery));
@@ -46,7 +59,7 @@ test("after a round that damages a disk the schedule always waits for recovery, 
 });
 
 test("scheduled faults start and last within their configured bounds, and are sorted by start time within a round", () => {
-  for (const { faults, restMs } of draw(2, 500)) {
+  for (const { faults, restMs } of drawRounds(2, 500)) {
     assert.ok(restMs <= 600);
     assert.deepEqual(
       faults,
@@ -61,7 +74,7 @@ test("scheduled faults start and last within their configured bounds, and are so
 });
 
 test("the schedule uses every kind of fault before any kind occurs a third time, and has both single and overlapping faults", () => {
-  const rounds = draw(3, 60);
+  const rounds = drawRounds(3, 60);
   const counts = new Map<string, number>();
   for (const { kind } of rounds.flatMap(({ faults }) => faults)) {
     const count = (counts.get(kind) ?? 0) + 1;
@@ -76,7 +89,7 @@ test("the schedule uses every kind of fault before any kind occurs a third time,
 });
 
 test("faults never target processes that the market does not have", () => {
-  const rounds = draw(4, 300, { orders: 3, frontends: 1, catalogs: 0 });
+  const rounds = drawRounds(4, 300, { orders: 3, frontends: 1, catalogs: 0 });
   for (const { kind, target } of rounds.flatMap(({ faults }) => faults)) {
     assert.doesNotMatch(kind, /catalog/);
     assert.doesNotMatch(target, /catalog/);
@@ -85,11 +98,11 @@ test("faults never target processes that the market does not have", () => {
 });
 
 test("--faults accepts fault names and name prefixes, and reports an unknown name", () => {
-  assert.deepEqual(chooseFaults("all"), { kinds: allFaultKinds });
-  assert.deepEqual(chooseFaults("lost-disk, kill-leader"), { kinds: ["kill-leader", "lost-disk"] });
-  assert.deepEqual(chooseFaults("pause"), {
+  assert.deepEqual(parseFaultsFlag("all"), { kinds: allFaultKinds });
+  assert.deepEqual(parseFaultsFlag("lost-disk, kill-leader"), { kinds: ["kill-leader", "lost-disk"] });
+  assert.deepEqual(parseFaultsFlag("pause"), {
     kinds: ["pause-leader", "pause-follower", "pause-front-end", "pause-catalog", "pause-several"],
   });
-  assert.deepEqual(chooseFaults("kill-leader,flood"), { unknown: "flood" });
-  assert.deepEqual(chooseFaults(""), { unknown: "" });
+  assert.deepEqual(parseFaultsFlag("kill-leader,flood"), { unknown: "flood" });
+  assert.deepEqual(parseFaultsFlag(""), { unknown: "" });
 });

@@ -14,7 +14,14 @@
  */
 import { assert, present } from "../../src/lib/assert.ts";
 import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
-import { affectedBy, damagesDisk, type FaultKind, faultKinds, rolesOf, type Target } from "./fault-kinds.ts";
+import {
+  damagesDisk,
+  type FaultKind,
+  type FaultTarget,
+  faultKinds,
+  resourcesAffectedBy,
+  rolesOfTarget,
+} from "./fault-kinds.ts";
 
 /** The number of processes of each role. */
 export interface ClusterShape {
@@ -25,7 +32,7 @@ export interface ClusterShape {
 
 export interface PlannedFault {
   readonly kind: FaultKind;
-  readonly target: Target;
+  readonly target: FaultTarget;
   /** When the fault begins, relative to the start of its round. */
   readonly afterMs: number;
   /** The fault's duration, or 0 if the fault ends by itself. */
@@ -37,7 +44,7 @@ export interface PlannedFault {
   readonly seed: number;
 }
 
-export interface Round {
+export interface FaultRound {
   /** A round has at least one fault. They are ordered by start time. */
   readonly faults: readonly PlannedFault[];
   /** Whether the next round waits until all replicas are healthy. */
@@ -52,16 +59,16 @@ const restMsMax = 600;
  * Upper bounds for the delay of a round's second and third fault. They are chosen so that these faults coincide with
  * the first one's start, with the election that it causes, or with the recovery.
  */
-const offsetsMs = [0, 40, 400, 1_500] as const;
+const overlapDelayBoundsMs = [0, 40, 400, 1_500] as const;
 /**
  * The probability that a round without disk damage is followed by the next one without waiting for the market to
  * recover.
  */
-const skipRecoveryShare = 0.3;
+const skipRecoveryProbability = 0.3;
 const seedMax = 2 ** 48;
 
 /** The largest number of replicas whose disks may be damaged at the same time. */
-export function minorityOf(orders: number): number {
+export function maxMinoritySize(orders: number): number {
   return Math.floor((orders - 1) / 2);
 }
 
@@ -69,8 +76,8 @@ export function minorityOf(orders: number): number {
  * Whether a market with these process counts has the processes that `target` needs. If there is only one replica, only
  * the target "all" may hit it.
  */
-function targetExists(target: Target, { orders, catalogs }: ClusterShape): boolean {
-  const roles = rolesOf(target);
+function targetExists(target: FaultTarget, { orders, catalogs }: ClusterShape): boolean {
+  const roles = rolesOfTarget(target);
   const isMissing =
     (catalogs === 0 && roles.includes("catalog")) || (orders === 1 && roles.includes("leader"));
   return target === "all" || !(isMissing || (orders === 1 && roles.includes("follower")));
@@ -78,16 +85,16 @@ function targetExists(target: Target, { orders, catalogs }: ClusterShape): boole
 
 /** Whether this kind of fault has a target in a market of this shape. */
 export function hasTarget(kind: FaultKind, shape: ClusterShape): boolean {
-  if (damagesDisk(kind) && minorityOf(shape.orders) === 0) return false;
+  if (damagesDisk(kind) && maxMinoritySize(shape.orders) === 0) return false;
   return faultKinds[kind].targets.some((target) => targetExists(target, shape));
 }
 
 /** Whether this fault may overlap with the others of the round. */
 function canOverlap(faults: readonly PlannedFault[], further: PlannedFault, shape: ClusterShape): boolean {
   const damaged = [...faults, further].filter(({ kind }) => damagesDisk(kind)).length;
-  if (damaged > minorityOf(shape.orders)) return false;
-  const affected = new Set(faults.flatMap(({ kind, target }) => affectedBy(kind, target)));
-  return affectedBy(further.kind, further.target).every((one) => !affected.has(one));
+  if (damaged > maxMinoritySize(shape.orders)) return false;
+  const affected = new Set(faults.flatMap(({ kind, target }) => resourcesAffectedBy(kind, target)));
+  return resourcesAffectedBy(further.kind, further.target).every((one) => !affected.has(one));
 }
 
 function pick<T>(random: Random, values: readonly T[]): T {
@@ -118,11 +125,11 @@ export function drawFault(
 }
 
 /** Generates an endless sequence of fault rounds. `hasTarget` must be true for every one of `kinds`. */
-export function* schedule(
+export function* generateFaultRounds(
   seed: number,
   kinds: readonly FaultKind[],
   shape: ClusterShape,
-): Generator<Round, never> {
+): Generator<FaultRound, never> {
   assert(kinds.length > 0, "a schedule needs faults");
   assert(
     kinds.every((kind) => hasTarget(kind, shape)),
@@ -141,7 +148,7 @@ export function* schedule(
     const aside: FaultKind[] = [];
     for (let tries = 0; faults.length < wanted && tries < kinds.length; tries++) {
       const kind = deal();
-      const afterMs = Math.round(random() * pick(random, offsetsMs));
+      const afterMs = Math.round(random() * pick(random, overlapDelayBoundsMs));
       const further = drawFault(random, kind, afterMs, shape);
       if (canOverlap(faults, further, shape)) faults.push(further);
       else aside.push(kind);
@@ -150,7 +157,7 @@ export function* schedule(
     const damaging = faults.some(({ kind }) => damagesDisk(kind));
     yield {
       faults: faults.sort((a, b) => a.afterMs - b.afterMs),
-      waitsForRecovery: damaging || random() >= skipRecoveryShare,
+      waitsForRecovery: damaging || random() >= skipRecoveryProbability,
       restMs: Math.round(random() * restMsMax),
     };
   }

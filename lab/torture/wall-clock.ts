@@ -5,11 +5,11 @@
 import { existsSync, globSync, writeFileSync } from "node:fs";
 import { integerBetween, type Random } from "../../src/lib/random.ts";
 
-const library = globSync("/usr/lib/*/faketime/libfaketimeMT.so.1").find((path) => existsSync(path));
+const libfaketimePath = globSync("/usr/lib/*/faketime/libfaketimeMT.so.1").find((path) => existsSync(path));
 
 /** Why the wall clock cannot be faked on this machine, or false if libfaketime is installed. */
-export const cannotSetClock: string | false =
-  library === undefined ? "needs libfaketime: apt-get install faketime" : false;
+export const whyCannotSetClock: string | false =
+  libfaketimePath === undefined ? "needs libfaketime: apt-get install faketime" : false;
 
 const hourSeconds = 3_600;
 const yearSeconds = 365 * 24 * hourSeconds;
@@ -28,7 +28,7 @@ export class WallClock {
   /** The environment that makes a process and its children use this clock. */
   get environment(): Readonly<Record<string, string>> {
     return {
-      LD_PRELOAD: library ?? "",
+      LD_PRELOAD: libfaketimePath ?? "",
       FAKETIME_TIMESTAMP_FILE: this.#file,
       FAKETIME_DONT_FAKE_MONOTONIC: "1",
       // Seconds for which a process caches the offset.

@@ -5,14 +5,14 @@ import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import manifest from "../../package.json" with { type: "json" };
 import { root } from "../check.ts";
-import { consoleStyle, htmlOf, sharedStyle } from "../pages.ts";
+import { buildPageHtml, consoleStyle, sharedStyle } from "../pages.ts";
 import { bundleSimulation } from "./simulation-bundle.ts";
 
 export async function buildPlayground(file: string, mutant?: string): Promise<void> {
   const bundle = await bundleSimulation("lab/playground/engine/worker.ts", mutant);
   // The version includes a hash of the code, because a shared link can replay its run only on exactly the same code.
   const version = `${manifest.version}-${hash("sha256", bundle.script).slice(0, 8)}`;
-  const html = await htmlOf({
+  const html = await buildPageHtml({
     title: `Bazaar playground${mutant === undefined ? "" : ` with the deliberate bug ${mutant}`}`,
     script: "lab/playground/page/main.tsx",
     styles: [sharedStyle, consoleStyle, "lab/playground/page/playground.css"],

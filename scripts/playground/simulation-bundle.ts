@@ -38,16 +38,16 @@ const excludedFiles = [
   "start-archiver.ts",
 ];
 
-const standIn = (name: string): string => join(import.meta.dirname, "node", `${name}.ts`);
+const standInPath = (name: string): string => join(import.meta.dirname, "node", `${name}.ts`);
 const productionFile = (path: string): string | undefined => productionPathOf(pathToFileURL(path).href);
-const endsInOneOf = (files: readonly string[]): RegExp =>
+const fileNamePattern = (files: readonly string[]): RegExp =>
   new RegExp(`/(${files.map((file) => basename(file, ".ts")).join("|")})\\.ts$`);
 
 /**
  * Generates a replacement for lab/feature-parts.ts that statically imports the file named `file` from each feature's
  * folder.
  */
-function partsModule(file: string): string {
+function generateFeaturePartsModule(file: string): string {
   const parts = [...featureFolders]
     .map(([feature, folder]) => ({ feature, path: `./lab/features/${folder}${file}` }))
     .filter(({ path }) => existsSync(join(root, path)));
@@ -56,7 +56,7 @@ function partsModule(file: string): string {
     export const loadParts = (_, features = Object.keys(parts).sort()) => features.flatMap((name) => parts[name] ?? []);`;
 }
 
-const featureParts: Plugin = {
+const featurePartsPlugin: Plugin = {
   name: "feature-parts",
   setup(bundler): void {
     bundler.onResolve({ filter: /\/feature-parts\.ts$/ }, ({ importer }) => {
@@ -64,30 +64,30 @@ const featureParts: Plugin = {
       return { path: present(file, `the call of loadParts in ${importer}`), namespace: "parts" };
     });
     bundler.onLoad({ filter: /./, namespace: "parts" }, ({ path }) => ({
-      contents: partsModule(path),
+      contents: generateFeaturePartsModule(path),
       resolveDir: root,
     }));
   },
 };
 
-const substitutions = (mutate: ((file: string, text: string) => string) | undefined): Plugin => ({
+const substitutionsPlugin = (mutate: ((file: string, text: string) => string) | undefined): Plugin => ({
   name: "substitutions",
   setup(bundler): void {
     bundler.onResolve({ filter: /^file:/ }, ({ path }) => ({ path: fileURLToPath(path) }));
     bundler.onResolve({ filter: /^node:/ }, ({ path, importer }) => {
       const url = productionFile(importer) && replacedPackages[path];
-      const file = url ? fileURLToPath(url) : standIn(path.slice("node:".length));
+      const file = url ? fileURLToPath(url) : standInPath(path.slice("node:".length));
       return existsSync(file) ? { path: file } : undefined;
     });
     bundler.onResolve(
-      { filter: endsInOneOf(Object.keys(replacedFiles)) },
+      { filter: fileNamePattern(Object.keys(replacedFiles)) },
       ({ path, importer, resolveDir }) => {
         const url =
           productionFile(importer) && replacedFiles[productionFile(resolve(resolveDir, path)) ?? ""];
         return url ? { path: fileURLToPath(url) } : undefined;
       },
     );
-    bundler.onResolve({ filter: endsInOneOf(excludedFiles) }, ({ kind }) =>
+    bundler.onResolve({ filter: fileNamePattern(excludedFiles) }, ({ kind }) =>
       kind === "dynamic-import" ? { external: true } : undefined,
     );
     bundler.onLoad({ filter: /\.ts$/, namespace: "file" }, ({ path }) => {
@@ -118,8 +118,8 @@ export async function bundleSimulation(entry: string, mutant?: string): Promise<
     footer: { js: "})().catch(reportError);" },
     define: { "import.meta.url": '"file:///bazaar/src/lib/module.ts"' },
     alias: { "node:events": "events" },
-    inject: [standIn("globals")],
-    plugins: [featureParts, substitutions(mutate)],
+    inject: [standInPath("globals")],
+    plugins: [featurePartsPlugin, substitutionsPlugin(mutate)],
     metafile: true,
     write: false,
   });

@@ -3,14 +3,14 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { errorKinds } from "../../src/api/http/feature-api.ts";
+import { collectErrorKinds } from "../../src/api/http/feature-api.ts";
 import type { AccessRule } from "../../src/api/http/request/caller.ts";
 import { commonErrors } from "../../src/api/http/request/problem.ts";
 import { describeApi } from "../../src/api/openapi/openapi.ts";
 import { featureApis } from "../../src/api/routes/index.ts";
 import { present } from "../../src/lib/assert.ts";
 import { operationRoutes } from "../../src/processes/frontend/server/operations.ts";
-import { type Blocks, code, table, toMarkdown } from "./blocks.ts";
+import { inlineCode, type MarkdownBlocks, markdownTable, toMarkdown } from "./blocks.ts";
 import { exampleBlock } from "./examples.ts";
 import { describeAlternatives, describeType, fieldRows, type Schema, schemaNameOf } from "./schema-text.ts";
 
@@ -42,22 +42,22 @@ interface Api {
 
 const apis = [...featureApis, { routes: operationRoutes }];
 const { paths, components } = describeApi(apis, { resource: "stocks" }) as unknown as Api;
-const errorsByReason = errorKinds(apis);
+const errorsByReason = collectErrorKinds(apis);
 
-const fieldTable = (schema: Schema): string => table(["field", "type", "meaning"], fieldRows(schema));
+const fieldTable = (schema: Schema): string => markdownTable(["field", "type", "meaning"], fieldRows(schema));
 
 /** Resolves the members of a `oneOf` union to their schemas, keyed by schema name. */
-function membersOf(union: Schema | undefined): ReadonlyMap<string, Schema> {
+function resolveUnionMembers(union: Schema | undefined): ReadonlyMap<string, Schema> {
   const names = present(union?.oneOf, "a union").map(({ $ref = "" }) => schemaNameOf($ref));
   return new Map(names.map((name) => [name, present(components.schemas[name], name)]));
 }
 
-const errorSchemas = membersOf(components.schemas.Error?.properties?.error);
-const changeSchemas = membersOf(components.schemas.Change);
+const errorSchemas = resolveUnionMembers(components.schemas.Error?.properties?.error);
+const changeSchemas = resolveUnionMembers(components.schemas.Change);
 
-function describeContent(label: string, content: Content): Blocks {
+function describeContent(label: string, content: Content): MarkdownBlocks {
   const { "application/json": json, ...others } = content;
-  const types = Object.keys(others).map(code).join(" or ");
+  const types = Object.keys(others).map(inlineCode).join(" or ");
   if (json === undefined)
     return [
       `**${label}:** ${types}. ${toMarkdown(Object.values(others)[0]?.schema.description ?? "")}`.trim(),
@@ -79,7 +79,7 @@ const permissionsByRoute = new Map<string, AccessRule>(
   ),
 );
 
-const strangerConditions = {
+const strangerAccessTexts = {
   shop: ["strangers unless the market is private"],
   open: ["strangers in an open market"],
   tokenless: ["strangers in an open market without a token"],
@@ -88,8 +88,8 @@ const strangerConditions = {
 
 function describeCallers({ keys, buyers, strangers }: AccessRule): string {
   if (strangers === "private") return "everybody";
-  const scopes = keys === "any" ? "any key" : [...keys, "admin"].map(code).join(", ");
-  return [scopes, ...(buyers ? ["buyers"] : []), ...strangerConditions[strangers]].join("; ");
+  const scopes = keys === "any" ? "any key" : [...keys, "admin"].map(inlineCode).join(", ");
+  return [scopes, ...(buyers ? ["buyers"] : []), ...strangerAccessTexts[strangers]].join("; ");
 }
 
 /** Query parameters that many read routes accept. docs/api.md explains them once, so the routes only link there. */
@@ -100,33 +100,36 @@ const isRouteSpecificError = (reason: string): boolean =>
   errorsByReason.has(reason) &&
   (reason.endsWith("-not-found") || !commonErrors.some((kind) => kind.reason === reason));
 
-function describeRequest(name: string, { summary, parameters, requestBody, responses }: Operation): Blocks {
+function describeRequest(
+  name: string,
+  { summary, parameters, requestBody, responses }: Operation,
+): MarkdownBlocks {
   const query = parameters.filter((parameter) => parameter.in === "query");
   const own = query.filter((parameter) => !freshnessParameters.includes(parameter.name));
   const reasons = Object.values(responses)
     .flatMap((response) => response.description.split(", "))
     .filter(isRouteSpecificError);
   return [
-    `### ${code(name)}`,
+    `### ${inlineCode(name)}`,
     toMarkdown(summary),
     exampleBlock(name),
     `**Callers:** ${describeCallers(present(permissionsByRoute.get(name), `the route ${name}`))}.`,
     own.length < query.length ? "It takes the [freshness parameters](../api.md#how-fresh-is-a-read)." : "",
-    table(
+    markdownTable(
       ["parameter", "type", "meaning"],
       own.map(({ name, schema, description = "" }) => [
-        code(name),
+        inlineCode(name),
         describeType(schema),
         toMarkdown(description),
       ]),
     ),
     ...(requestBody ? describeContent("Body", requestBody.content) : []),
     ...describeContent("Reply", present(responses[200], `the reply of ${name}`).content),
-    reasons.length === 0 ? "" : `**[Errors](errors.md):** ${reasons.map(code).join(", ")}.`,
+    reasons.length === 0 ? "" : `**[Errors](errors.md):** ${reasons.map(inlineCode).join(", ")}.`,
   ];
 }
 
-function requestsPage(): Blocks {
+function requestsPage(): MarkdownBlocks {
   const requests = Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({
       name: `${method.toUpperCase()} ${path}`,
@@ -142,10 +145,10 @@ function requestsPage(): Blocks {
       ...ofTopic.flatMap(({ name, operation }) => describeRequest(name, operation)),
     ]),
     "## Reply headers",
-    table(
+    markdownTable(
       ["header", "meaning"],
       Object.entries(components.headers).map(([name, { description }]) => [
-        code(name),
+        inlineCode(name),
         toMarkdown(description),
       ]),
     ),
@@ -156,7 +159,7 @@ function requestsPage(): Blocks {
  * Documents the change feed's entries: first the fields that all kinds of change share, then the extra fields of each
  * kind.
  */
-function describeChanges(): Blocks {
+function describeChanges(): MarkdownBlocks {
   const all = [...changeSchemas.values()].map((change) => fieldRows(change));
   const isCommon = ([field]: readonly string[]): boolean =>
     all.every((rows) => rows.some(([other]) => other === field));
@@ -171,12 +174,12 @@ function describeChanges(): Blocks {
   });
   return [
     "Every change in [the feed](../api.md#following-changes) has these fields:",
-    table(
+    markdownTable(
       ["field", "type", "meaning"],
       (all[0] ?? []).filter((row) => isCommon(row) && !isKind(row)),
     ),
     "Its `kind` tells which others it has. Later versions may add kinds. The objects in `original` have the same fields as in a change of `original.kind`.",
-    table(["kind", "field", "type", "meaning"], ownRows),
+    markdownTable(["kind", "field", "type", "meaning"], ownRows),
   ];
 }
 
@@ -195,7 +198,7 @@ const baseObjects: Readonly<Record<string, string>> = {
 };
 
 /** Documents an object's fields. Fields that are identical in its entry of `baseObjects` are listed by name only. */
-function describeFields(name: string, schema: Schema): Blocks {
+function describeFields(name: string, schema: Schema): MarkdownBlocks {
   const base = baseObjects[name];
   if (base === undefined) return [fieldTable(schema)];
   const baseFields = rowsByField(present(components.schemas[base], base));
@@ -205,7 +208,7 @@ function describeFields(name: string, schema: Schema): Blocks {
   const sharedNames = shared.map(([, [firstRow]]) => firstRow?.[0]).join(", ");
   return [
     `It has these fields of ${describeType({ $ref: base })}: ${sharedNames}. It also has:`,
-    table(
+    markdownTable(
       ["field", "type", "meaning"],
       own.flatMap(([, rows]) => rows),
     ),
@@ -216,7 +219,7 @@ function describeFields(name: string, schema: Schema): Blocks {
 const rowsByField = (schema: Schema) =>
   Map.groupBy(fieldRows(schema), ([path = ""]) => /\w+/.exec(path)?.[0]);
 
-function objectsPage(): Blocks {
+function objectsPage(): MarkdownBlocks {
   const names = Object.keys(components.schemas).filter(
     (name) => name !== "Error" && !errorSchemas.has(name) && !changeSchemas.has(name),
   );
@@ -238,20 +241,20 @@ function objectsPage(): Blocks {
   ];
 }
 
-function errorsPage(): Blocks {
+function errorsPage(): MarkdownBlocks {
   const sorted = [...errorsByReason.values()].sort(
     (a, b) => a.status - b.status || (a.reason < b.reason ? -1 : 1),
   );
   return [
     "# Errors",
     "Every error has `code`, which is its status, `reason` and `message`. [HTTP API](../api.md#errors) has an example, and says after which errors a request may have taken effect.",
-    table(
+    markdownTable(
       ["status", "reason", "meaning"],
       sorted.map(({ status, reason, meaning, facts = {} }) => {
-        const fields = Object.keys(facts).map(code).join(", ");
+        const fields = Object.keys(facts).map(inlineCode).join(", ");
         return [
           String(status),
-          code(reason),
+          inlineCode(reason),
           toMarkdown(meaning) + (fields && ` Further fields: ${fields}.`),
         ];
       }),
@@ -259,7 +262,7 @@ function errorsPage(): Blocks {
   ];
 }
 
-export const apiPages = (): Readonly<Record<string, Blocks>> => ({
+export const apiPages = (): Readonly<Record<string, MarkdownBlocks>> => ({
   "requests.md": requestsPage(),
   "objects.md": objectsPage(),
   "errors.md": errorsPage(),

@@ -4,9 +4,9 @@
  * A page as a list of Markdown blocks: its title, then its headings, paragraphs and tables. Empty blocks are omitted
  * from the page.
  */
-export type Blocks = readonly string[];
+export type MarkdownBlocks = readonly string[];
 
-export const code = (text: string): string => `\`${text}\``;
+export const inlineCode = (text: string): string => `\`${text}\``;
 
 export const formatNumber = (value: number): string =>
   value.toLocaleString("en", { maximumFractionDigits: 10 });
@@ -16,7 +16,7 @@ export function toMarkdown(text: string): string {
   const addMarkup = (plain: string): string =>
     plain
       .replace(/[<*]/g, "\\$&")
-      .replace(/(?<![\w-])--[a-z][\w-]*|\b\w+:\/\/(?:\S*[\w/])?|\bBAZAAR_\w+/g, code)
+      .replace(/(?<![\w-])--[a-z][\w-]*|\b\w+:\/\/(?:\S*[\w/])?|\bBAZAAR_\w+/g, inlineCode)
       .replace(/\bdocs\/([\w/-]+\.md)(#[\w-]+)?/g, "[$1](../$1$2)");
   return text
     .split("`")
@@ -25,7 +25,7 @@ export function toMarkdown(text: string): string {
 }
 
 /** Formats a Markdown table without its empty columns. If there are no rows, the result is empty. */
-export function table(headings: readonly string[], rows: readonly (readonly string[])[]): string {
+export function markdownTable(headings: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string => {
     const visibleCells = cells.filter((_, column) => rows.some((row) => row[column] !== ""));
     return `| ${visibleCells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;

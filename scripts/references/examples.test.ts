@@ -8,13 +8,17 @@ import { anyText, examples } from "./examples.ts";
  * Reduces a real reply to the fields that the documented example shows, so that the two can be compared. Lists keep all
  * their elements.
  */
-function excerptOf(reply: unknown, example: unknown): unknown {
+function pickExampleFields(reply: unknown, example: unknown): unknown {
   if (example === anyText && typeof reply === "string") return anyText;
   if (typeof reply !== "object" || reply === null || typeof example !== "object" || example === null)
     return reply;
-  if (Array.isArray(reply)) return reply.map((element, i) => excerptOf(element, Reflect.get(example, i)));
+  if (Array.isArray(reply))
+    return reply.map((element, i) => pickExampleFields(element, Reflect.get(example, i)));
   return Object.fromEntries(
-    Object.entries(example).map(([field, value]) => [field, excerptOf(Reflect.get(reply, field), value)]),
+    Object.entries(example).map(([field, value]) => [
+      field,
+      pickExampleFields(Reflect.get(reply, field), value),
+    ]),
   );
 }
 
@@ -28,7 +32,7 @@ test("each example request in the API reference, sent to a new market, gets the 
       ...(body && { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
     });
     assert.equal(answer.status, 200, `${request}: ${answer.body.error?.message}`);
-    assert.deepEqual({ request, reply: excerptOf(answer.body, reply) }, { request, reply });
+    assert.deepEqual({ request, reply: pickExampleFields(answer.body, reply) }, { request, reply });
     if (request === "POST /holds") holdId = answer.body.data.id;
   }
 });

@@ -14,7 +14,7 @@ export interface Example {
   readonly reply: object;
 }
 
-const newHold: Example = {
+const createHoldExample: Example = {
   request: "POST /holds",
   body: { name: "Hoodie", quantity: 2, customer: "bob", expiresIn: 300 },
   reply: { data: { id: anyText, status: "active", version: 1, totalMinor: 9800, expiresAt: anyText } },
@@ -44,13 +44,13 @@ export const examples: readonly Example[] = [
     body: { name: "Hoodie", quantity: 3, customer: "ann" },
     reply: { data: { number: 0, status: "filled", totalMinor: 14700, fulfillment: "unfulfilled" } },
   },
-  newHold,
+  createHoldExample,
   {
     request: "GET /stocks/Hoodie",
     reply: { data: { name: "Hoodie", quantity: 10, held: 2, committed: 3, onHand: 15 } },
   },
   { request: "DELETE /holds/$HOLD", reply: { data: { status: "released", name: "Hoodie", quantity: 2 } } },
-  newHold,
+  createHoldExample,
   {
     request: "POST /holds/$HOLD/confirm",
     body: { reference: "payment-17", version: 1, grandTotalMinor: 9800, ifExpired: "retake" },

@@ -2,14 +2,14 @@
 
 import {
   batchLimits,
-  changeLimits,
+  changeFeedLimits,
   exportLimits,
   httpLimits,
   listLimits,
   outboxLimits,
   queryLimits,
 } from "../../src/api/http/request/limits.ts";
-import { secondsWithoutToken } from "../../src/api/routes/holds/limits.ts";
+import { buyerHoldSecondsMax } from "../../src/api/routes/holds/limits.ts";
 import { importLimits } from "../../src/api/routes/imports/limits.ts";
 import { liveLimits } from "../../src/api/routes/live/limits.ts";
 import { parcelRowsMax } from "../../src/api/routes/packing/parcel-file.ts";
@@ -17,13 +17,13 @@ import { workbookLimits } from "../../src/api/spreadsheets/xlsx/workbook-limits.
 import { latestRules, rulesOf } from "../../src/app/schema.ts";
 import { marketFileBytesMax } from "../../src/cli/startup/market-choice.ts";
 import { itemsPerBuyerMax } from "../../src/features/access/buyer-holds.ts";
-import { keysMax } from "../../src/features/access/tables.ts";
+import { apiKeysMax } from "../../src/features/access/tables.ts";
 import { customerRules } from "../../src/features/customers/purchases.ts";
 import { refusedPaymentsMax } from "../../src/features/holds/payment-outcomes.ts";
 import { holdRequestLimits, holdRules } from "../../src/features/holds/requests.ts";
 import { importRules } from "../../src/features/imports/rules.ts";
 import { eventsOfKindMax } from "../../src/features/orders/amendments.ts";
-import { listLimits as waitingListLimits } from "../../src/features/waiting-lists/tables.ts";
+import { waitingListLimits } from "../../src/features/waiting-lists/tables.ts";
 import { saleLimits } from "../../src/features/waiting-room/tables.ts";
 import { webhookRules } from "../../src/features/webhooks/tables.ts";
 import { restockedItemsMax } from "../../src/market/definition/definition-validation.ts";
@@ -31,9 +31,9 @@ import { metadataLimits } from "../../src/market/values/metadata.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import { workPerPart } from "../../src/market/values/work.ts";
 import { orderReplicasMax } from "../../src/processes/supervisor/control/control.ts";
-import { listsMax } from "../../src/protocol/reads/list-queue.ts";
+import { queuedListsMax } from "../../src/protocol/reads/list-queue.ts";
 import { orderTimes } from "../../src/protocol/request-deadlines.ts";
-import { type Blocks, formatNumber, table } from "./blocks.ts";
+import { formatNumber, type MarkdownBlocks, markdownTable } from "./blocks.ts";
 
 /**
  * One row of the limits table. `beyond` says what happens when the limit is exceeded: an HTTP status, or a description.
@@ -50,22 +50,22 @@ const formatDays = (seconds: number): string =>
  * Converts a limit on a batch's work (its estimated cost to apply) into an approximate number of stock parts. It rounds
  * down, because the orders themselves also count as work.
  */
-const formatParts = (work: number): string =>
+const formatWorkAsParts = (work: number): string =>
   `about ${formatNumber(Math.floor(work / workPerPart / 100_000) * 100_000)}`;
 
-const market = { rules: rulesOf(latestRules) };
-const holds = holdRules.of(market);
-const customers = customerRules.of(market);
+const marketAtLatestRules = { rules: rulesOf(latestRules) };
+const latestHoldRules = holdRules.of(marketAtLatestRules);
+const latestCustomerRules = customerRules.of(marketAtLatestRules);
 
 const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
   "Market and items": [
-    ["items", market.rules.itemsMax, 422],
+    ["items", marketAtLatestRules.rules.itemsMax, 422],
     ["variants of a product", requestLimits.variantsPerProduct, 422],
     ["`options` of an item", requestLimits.optionsPerItem, 400],
     ["items in `uses`", requestLimits.usesPerItem, 400],
     ["locations, including `default`", requestLimits.locationsMax, 422],
-    ["keys that are not revoked", keysMax, 409],
-    ["webhooks", webhookRules.of(market).webhooksMax, 409],
+    ["keys that are not revoked", apiKeysMax, 409],
+    ["webhooks", webhookRules.of(marketAtLatestRules).webhooksMax, 409],
     ["order replicas", orderReplicasMax, "`member add` fails"],
   ],
   "Orders and holds": [
@@ -90,18 +90,18 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ],
     ["an order's partial refunds, partial fulfillments and corrections, of each kind", eventsOfKindMax, 409],
     ["orders of a batch", requestLimits.ordersPerBatch, 400],
-    ["parts of a batch", formatParts(batchLimits.work), 413],
+    ["parts of a batch", formatWorkAsParts(batchLimits.work), 413],
     [
       "duration of a hold",
-      `${formatDays(holdRequestLimits.ticksByDefault)}; ${formatDays(holdRequestLimits.ticksMax)} with \`--longest-hold\`; ${secondsWithoutToken} s for buyers`,
+      `${formatDays(holdRequestLimits.ticksByDefault)}; ${formatDays(holdRequestLimits.ticksMax)} with \`--longest-hold\`; ${buyerHoldSecondsMax} s for buyers`,
       "400 or 409",
     ],
     ["items that one buyer has held recently", itemsPerBuyerMax, 429],
     ["refused payments of a hold", refusedPaymentsMax, 409],
-    ["parts of all active holds", holds.activeHoldLinesMax, 409],
+    ["parts of all active holds", latestHoldRules.activeHoldLinesMax, 409],
     [
       "parts of ended holds in memory",
-      `${formatNumber(holds.endedHoldLinesMax)}, for ${formatDays(holds.endedHoldTicks)}`,
+      `${formatNumber(latestHoldRules.endedHoldLinesMax)}, for ${formatDays(latestHoldRules.endedHoldTicks)}`,
       "older holds are [only on disk](../payments.md#for-how-long)",
     ],
   ],
@@ -117,8 +117,8 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ],
     [
       "pairs of a customer and an item with `maxPerCustomer`",
-      customers.purchaseCountsMax,
-      `422 for new pairs. Above ${formatNumber(customers.purchaseCountsKept)}, the counts of items that are retired, past their \`availableUntil\` or no longer limited are dropped, oldest item first. If such an item is sold again, its limits begin anew.`,
+      latestCustomerRules.purchaseCountsMax,
+      `422 for new pairs. Above ${formatNumber(latestCustomerRules.purchaseCountsKept)}, the counts of items that are retired, past their \`availableUntil\` or no longer limited are dropped, oldest item first. If such an item is sold again, its limits begin anew.`,
     ],
   ],
   Files: [
@@ -130,7 +130,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ],
     [
       "stocks that one import lowers; each location of an item counts",
-      importRules.of(market).importRemovalsMax,
+      importRules.of(marketAtLatestRules).importRemovalsMax,
       422,
     ],
     ["concurrent imports", "one", 409],
@@ -161,10 +161,10 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ["time without a leader", formatSeconds(orderTimes.leaderlessMs), "new orders get 503 at once"],
     [
       "age of an idempotency key",
-      `${formatDays(market.rules.answerLifetimeTicks)} in which the market runs`,
+      `${formatDays(marketAtLatestRules.rules.answerLifetimeTicks)} in which the market runs`,
       "the request is executed again; 422 if Bazaar issued the key",
     ],
-    ["lists of items that wait at a catalog or replica", listsMax, 503],
+    ["lists of items that wait at a catalog or replica", queuedListsMax, 503],
   ],
   "Each front-end": [
     [
@@ -182,11 +182,11 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       `${formatNumber(outboxLimits.pendingOrders)}, or ${formatBytes(outboxLimits.pendingBytes)}`,
       429,
     ],
-    ["parts of batches in progress", formatParts(batchLimits.admittedWork), "429 for further batches"],
+    ["parts of batches in progress", formatWorkAsParts(batchLimits.admittedWork), "429 for further batches"],
     ["reads in progress", queryLimits.pending, 503],
     ["lists in progress, of each kind", `${listLimits.concurrent}, and ${listLimits.waiting} waiting`, 503],
     ["exports in progress", exportLimits.concurrent, 503],
-    ["readers of the change feed", changeLimits.concurrent, 503],
+    ["readers of the change feed", changeFeedLimits.concurrent, 503],
     [
       "live stock",
       `${formatNumber(liveLimits.streams)} items and products; ${liveLimits.connectionShare * 100} % of the connections`,
@@ -199,12 +199,12 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
 
 const formatCell = (cell: number | string): string => (typeof cell === "number" ? formatNumber(cell) : cell);
 
-export const limitsPage = (): Blocks => [
+export const limitsPage = (): MarkdownBlocks => [
   "# Limits",
   "The last column has the HTTP status of the refusal. [Objects](objects.md) has the range of each field, and [Access](../access.md#limits) the limits that you set for buyers.",
   ...Object.entries(limitsByTopic).flatMap(([topic, limits]) => [
     `## ${topic}`,
-    table(
+    markdownTable(
       ["what", "limit", "beyond it"],
       limits.map((limit) => limit.map(formatCell)),
     ),

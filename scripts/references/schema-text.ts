@@ -1,5 +1,5 @@
 /** Turns the API's JSON Schemas into phrases and table rows for the reference pages. */
-import { code, formatNumber, toMarkdown } from "./blocks.ts";
+import { formatNumber, inlineCode, toMarkdown } from "./blocks.ts";
 
 /** The subset of JSON Schema that the reference pages use. */
 export interface Schema {
@@ -42,7 +42,7 @@ export function describeType(schema: Schema): string {
     const name = schemaNameOf(schema.$ref);
     return `[${name}](${name === "Error" ? "errors.md" : `objects.md#${name.toLowerCase()}`})`;
   }
-  if (schema.enum) return schema.enum.map((value) => code(String(value))).join(", ");
+  if (schema.enum) return schema.enum.map((value) => inlineCode(String(value))).join(", ");
   if (schema.oneOf) return [...new Set(schema.oneOf.map(describeType))].join(" or ");
   return [schema.type ?? "anything"]
     .flat()
@@ -62,7 +62,11 @@ export function fieldRows(schema: Schema, prefix = ""): readonly (readonly strin
     const variants = forms.flatMap(({ properties }) => properties?.[name] ?? []);
     const mark = forms.every(({ required }) => required?.includes(name)) ? "" : "?";
     const { description = "" } = variants.find((variant) => variant.description !== undefined) ?? {};
-    const row = [code(prefix + name + mark), describeType({ oneOf: variants }), toMarkdown(description)];
+    const row = [
+      inlineCode(prefix + name + mark),
+      describeType({ oneOf: variants }),
+      toMarkdown(description),
+    ];
     return [row, ...fieldRows(variants[0] ?? {}, `${prefix}${name}.`)];
   });
 }
@@ -75,5 +79,5 @@ export function describeAlternatives({ oneOf = [] }: Schema): string {
   );
   return minimalSets.length < 2
     ? ""
-    : `Send either ${minimalSets.map((set) => set.map(code).join(" and ")).join(", or ")}.`;
+    : `Send either ${minimalSets.map((set) => set.map(inlineCode).join(" and ")).join(", or ")}.`;
 }

@@ -8,7 +8,7 @@ const ordersBeforePause = 100;
 export const consoleOrder: Scene = async (browser, cleanup) => {
   const { market, page } = await openBusyConsole(browser, cleanup, ordersBeforePause);
   await follow(page, "Trace an order");
-  await market.strikeLeader("pause");
+  await market.killOrPauseLeader("pause");
   // The shoppers report their slowest orders only after each round.
   await untilOrders(market, 200);
   const slowest = await page.getByRole("rowheader").allTextContents();

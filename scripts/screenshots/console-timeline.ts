@@ -7,7 +7,7 @@ export const consoleTimeline: Scene = async (browser, cleanup) => {
   const { market, page } = await openBusyConsole(browser, cleanup, 700);
   await follow(page, "Timeline");
   for (const topic of ["election", "replication", "leases", "links"]) await press(page, topic);
-  await market.leaderAfter(await market.strikeLeader("kill"));
+  await market.waitForLeaderOtherThan(await market.killOrPauseLeader("kill"));
   await eventually("the return of the leader", () => market.hasPreferredLeader(), waitMs);
   await untilOrders(market, 250);
   await page.getByText("All is well").waitFor();

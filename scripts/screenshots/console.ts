@@ -20,7 +20,9 @@ export async function openBusyConsole(
   }).finally(() => process.chdir(root));
   cleanup.defer(() => market.close());
   const page = await newPage(browser);
-  await page.goto(await eventually("the console", () => /^console +(\S+)$/m.exec(market.said)?.[1]));
+  await page.goto(
+    await eventually("the console", () => /^console +(\S+)$/m.exec(market.supervisorOutput)?.[1]),
+  );
   await market.awaitPreferredLeader();
   await follow(page, "Break it");
   page.once("dialog", (dialog) => void dialog.accept());

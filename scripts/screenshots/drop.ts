@@ -5,7 +5,7 @@ import type { Page } from "playwright-core";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { startProgram } from "../../test/processes/drop.test-support.ts";
+import { startDropProgram } from "../../test/processes/drop.test-support.ts";
 import { newPage, press, type Scene, untilHeading } from "./scene.ts";
 
 const sideBySide = (pictures: readonly Buffer[]): string => `<!doctype html>
@@ -19,7 +19,7 @@ export const drop: Scene = async (browser, cleanup) => {
   const data = join(tmpdir(), `bazaar-drop-${process.pid}`);
   // The first 40 buyers are admitted together, so the crowd leaves a place for the first phone.
   const flags = ["--data", data, "--port", `${await choosePort()}`, "--crowd", "39", "--opens-in", "30"];
-  const demo = startProgram("demo/start.ts", flags);
+  const demo = startDropProgram("demo/start.ts", flags);
   cleanup.defer(() => demo.stop("SIGTERM"));
   const [, marketUrl, url = ""] = await demo.says(/^market +(\S+).*^shop +(\S+) /ms);
   const openPhone = async (colorScheme: "light" | "dark"): Promise<Page> => {

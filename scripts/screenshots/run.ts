@@ -5,9 +5,9 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { launchChromium, withoutChromium } from "../../test/processes/browser.test-support.ts";
+import { launchChromium, skipWithoutChromium } from "../../test/processes/browser.test-support.ts";
 import { root } from "../check.ts";
-import { findProgram, installMissing, type Tool } from "../debian-tools.ts";
+import { type DebianTool, findProgram, installMissingTools } from "../debian-tools.ts";
 import { backOffice } from "./back-office.ts";
 import { consoleCluster } from "./console-cluster.ts";
 import { consoleOrder } from "./console-order.ts";
@@ -25,7 +25,7 @@ const scenes: Readonly<Record<string, Scene>> = {
   drop,
 };
 
-const tools: readonly Tool[] = [
+const tools: readonly DebianTool[] = [
   { debianPackage: "pngquant", isThere: () => findProgram("pngquant") !== undefined },
   { debianPackage: "fonts-inter", isThere: () => existsSync("/usr/share/fonts/opentype/inter") },
 ];
@@ -39,8 +39,8 @@ const names = process.argv.slice(2);
 const unknown = names.find((name) => !Object.hasOwn(scenes, name));
 if (unknown !== undefined)
   refuse(`No scene is named ${unknown}. Choose from ${Object.keys(scenes).join(", ")}.`);
-if (withoutChromium) refuse("Chromium is missing. Run: apt-get install chromium-headless-shell");
-installMissing(tools);
+if (skipWithoutChromium) refuse("Chromium is missing. Run: apt-get install chromium-headless-shell");
+installMissingTools(tools);
 const missing = tools.filter(({ isThere }) => !isThere()).map(({ debianPackage }) => debianPackage);
 if (missing.length > 0) refuse(`Packages are missing. Run: apt-get install ${missing.join(" ")}`);
 process.env.FONTCONFIG_FILE = join(import.meta.dirname, "fonts.conf");

@@ -10,7 +10,7 @@
 import type { amendments } from "../features/orders/amendments.ts";
 import type { orders } from "../features/orders/feature.ts";
 import type { fulfillments } from "../features/orders/fulfillments.ts";
-import { packParcel, shelfRefusal } from "../features/orders/parcels.ts";
+import { checkParcelStock, packParcel } from "../features/orders/parcels.ts";
 import type { returns } from "../features/orders/returns.ts";
 import { unitsWrittenOff } from "../features/orders/write-off.ts";
 import type { ValueOf } from "../lib/codec.ts";
@@ -18,7 +18,7 @@ import type { OrderNumber, Position } from "../lib/units.ts";
 import type { AnyChange, PersonalRow } from "../market/changes/change.ts";
 import { refundableAmount, refundOfReturn, refundSteps } from "../market/changes/order-amounts.ts";
 import type { orderCancelled, unitsReturned } from "../market/changes/order-changes.ts";
-import { countUnits, orderUnits } from "../market/changes/order-units.ts";
+import { countUnits, unitsByLine } from "../market/changes/order-units.ts";
 import type { Market } from "../market/state/market.ts";
 import { hasOrder } from "../market/state/order-numbers.ts";
 import type { OneOf } from "../market/state/reply.ts";
@@ -52,14 +52,14 @@ interface CarryContext {
   readonly target: Position | undefined;
 }
 
-interface Copy {
+interface CopiedCommand {
   /** Absent if no part of the change can be applied to the restored order. */
   readonly command?: OrderCommand | undefined;
   /** Whether `command` reproduces the original change completely. */
   readonly isExact: boolean;
 }
 
-interface Carrier<Change> {
+interface ChangeCarrier<Change> {
   readonly group: ChangeGroup;
   /**
    * Returns the position of the earlier change that `change` refers to, such as the refund that it reverses. `source`
@@ -68,31 +68,37 @@ interface Carrier<Change> {
   target?(change: Change, source: OrderState): Position | undefined;
   /** Returns the name of the stock location that the copied command refers to, if any. */
   location?(change: Change): string | undefined;
-  copy(change: Change, context: CarryContext): Copy;
+  copy(change: Change, context: CarryContext): CopiedCommand;
 }
 
 /**
  * Returns an event's personal texts, such as a tracking text, or undefined if the restored market has erased the
  * customer.
  */
-export const unlessErased = <Texts extends PersonalRow>(texts: Texts | undefined, { order }: OrderState) =>
-  texts?.customer === order.customer ? texts : undefined;
+export const textsUnlessErased = <Texts extends PersonalRow>(
+  texts: Texts | undefined,
+  { order }: OrderState,
+) => (texts?.customer === order.customer ? texts : undefined);
 
 const hasUnits = ({ quantity }: { readonly quantity: number }): boolean => quantity > 0;
 
-function copyFulfillment(change: RecordedEvent<"order-fulfilled">, { market, state }: CarryContext): Copy {
-  const units = orderUnits(state);
+function copyFulfillment(
+  change: RecordedEvent<"order-fulfilled">,
+  { market, state }: CarryContext,
+): CopiedCommand {
+  const units = unitsByLine(state);
   const fitting = change.lines.map(({ line, quantity }) => ({
     line,
     quantity: Math.min(quantity, countUnits(units[line]?.unfulfilled ?? [])),
   }));
   const lines = fitting.filter(hasUnits);
   if (lines.length === 0) return { isExact: false };
-  const tracking = unlessErased(change.texts, state)?.tracking;
+  const tracking = textsUnlessErased(change.texts, state)?.tracking;
   // The restore may have dropped the delivery that stocked the parcel's location. The parcel then ships from the
   // locations at which the restored market has committed its units.
   const location = change.location && findLocation(market, change.location)?.name;
-  const isThere = location !== undefined && !shelfRefusal(market, packParcel(market, state, lines, location));
+  const isThere =
+    location !== undefined && !checkParcelStock(market, packParcel(market, state, lines, location));
   return {
     command: {
       kind: "fulfill",
@@ -110,7 +116,7 @@ function copyFulfillment(change: RecordedEvent<"order-fulfilled">, { market, sta
 function copyFulfillmentUndo(
   { order }: RecordedEvent<"fulfillment-cancelled">,
   { state, target }: CarryContext,
-): Copy {
+): CopiedCommand {
   const shipped = eventsOfKind(state, "order-fulfilled").find(({ position }) => position === target);
   return {
     command: shipped && { kind: "cancel-fulfillment", order, fulfillment: shipped.id },
@@ -121,9 +127,9 @@ function copyFulfillmentUndo(
 function copyTracking(
   { order, texts }: RecordedEvent<"tracking-changed">,
   { state, target }: CarryContext,
-): Copy {
+): CopiedCommand {
   const shipped = eventsOfKind(state, "order-fulfilled").find(({ position }) => position === target);
-  const tracking = unlessErased(texts, state)?.tracking;
+  const tracking = textsUnlessErased(texts, state)?.tracking;
   return {
     command: shipped && {
       kind: "change-tracking",
@@ -138,11 +144,11 @@ function copyTracking(
 const positionOfFulfillment = ({ id }: { readonly id: number }, source: OrderState) =>
   eventsOfKind(source, "order-fulfilled")[id - 1]?.position;
 
-function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryContext): Copy {
+function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryContext): CopiedCommand {
   const refundMinor = Math.min(change.refundMinor, refundableAmount(state));
   const isExact = refundMinor === change.refundMinor;
   if (refundMinor === 0 && !isExact) return { isExact };
-  const reference = unlessErased(change.texts, state)?.reference;
+  const reference = textsUnlessErased(change.texts, state)?.reference;
   const { order, of, line } = change;
   const purpose = { ...(of && { of }), ...(line !== undefined && { line }) };
   return {
@@ -157,10 +163,10 @@ function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryCon
   };
 }
 
-function copyReversal(
+function copyRefundReversal(
   { order, refundMinor }: RecordedEvent<"refund-reversed">,
   { state, target }: CarryContext,
-): Copy {
+): CopiedCommand {
   const refund = refundSteps(state).find(({ position }) => position === target);
   return {
     command: refund && { kind: "reverse-refund", order, refundId: refund.refundId },
@@ -189,8 +195,8 @@ function returnOrRefund(
   return { kind: "return-units", ...fields, lines, states: returned.map(({ state }) => state) };
 }
 
-function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: CarryContext): Copy {
-  const all = orderUnits(state);
+function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: CarryContext): CopiedCommand {
+  const all = unitsByLine(state);
   const units = change.lines.map(({ line, quantity, fulfilled }): ReturnedUnits => {
     // If the fulfillment of the returned units was undone, they count as unshipped.
     const isShipped = fulfilled && (all[line]?.fulfilled.length !== 0 || all[line]?.hasShippedReturns);
@@ -215,11 +221,14 @@ function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: Ca
   return { command, isExact: hasAllUnits && refundMinor === paidMinor && hasLocation && keepsExchange };
 }
 
-function copyCancellation(change: ValueOf<typeof orderCancelled>, { state, changes }: CarryContext): Copy {
+function copyCancellation(
+  change: ValueOf<typeof orderCancelled>,
+  { state, changes }: CarryContext,
+): CopiedCommand {
   const order = change.order.number;
   const writeOff = changes.some(({ kind }) => kind === unitsWrittenOff.name);
   const refundMinor = refundableAmount(state);
-  const all = orderUnits(state);
+  const all = unitsByLine(state);
   if (all.every(({ fulfilled }) => fulfilled.length === 0))
     return {
       command: { kind: "cancel", order, ...(writeOff && { writeOff }) },
@@ -237,7 +246,7 @@ function copyCancellation(change: ValueOf<typeof orderCancelled>, { state, chang
   return { command: returnOrRefund(unshipped, { order, refundMinor, restock: !writeOff }), isExact: false };
 }
 
-const carriers: { readonly [Change in CarriedChange as Change["kind"]]: Carrier<Change> } = {
+const carriersByKind: { readonly [Change in CarriedChange as Change["kind"]]: ChangeCarrier<Change> } = {
   "order-fulfilled": { group: "fulfillments", copy: copyFulfillment },
   "fulfillment-cancelled": {
     group: "fulfillments",
@@ -250,17 +259,17 @@ const carriers: { readonly [Change in CarriedChange as Change["kind"]]: Carrier<
     group: "refunds",
     target: ({ refundId }, source) =>
       refundSteps(source).find((step) => step.refundId === refundId)?.position,
-    copy: copyReversal,
+    copy: copyRefundReversal,
   },
   "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },
   "order-cancelled": { group: "cancellations", copy: copyCancellation },
 };
 
-export const carriedKinds: readonly string[] = Object.keys(carriers);
+export const carriedKinds: readonly string[] = Object.keys(carriersByKind);
 
-export const isCarried = (change: AnyChange): change is CarriedChange => change.kind in carriers;
+export const isCarried = (change: AnyChange): change is CarriedChange => change.kind in carriersByKind;
 
-export const carrierOf = ({ kind }: CarriedChange): Carrier<CarriedChange> => carriers[kind];
+export const carrierOf = ({ kind }: CarriedChange): ChangeCarrier<CarriedChange> => carriersByKind[kind];
 
 export const orderNumberOf = ({ order }: CarriedChange): OrderNumber =>
   typeof order === "number" ? order : order.number;

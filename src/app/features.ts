@@ -19,11 +19,11 @@ import { orders } from "../features/orders/feature.ts";
 import { fulfillments } from "../features/orders/fulfillments.ts";
 import { returns } from "../features/orders/returns.ts";
 import { waitingLists } from "../features/waiting-lists/feature.ts";
-import { unitsAwaited } from "../features/waiting-lists/offers.ts";
+import { unitsWantedByWaitingLists } from "../features/waiting-lists/offers.ts";
 import { waitingRoom } from "../features/waiting-room/feature.ts";
 import { webhooks } from "../features/webhooks/feature.ts";
 
-export const sales = waitingRoom(unitsAwaited);
+export const sales = waitingRoom(unitsWantedByWaitingLists);
 
 export const features = [
   items,

@@ -4,8 +4,8 @@ import type { Hash128 } from "../lib/hash128.ts";
 import { formatHash, HashSum } from "../lib/hash128.ts";
 import { sessionId } from "../lib/units.ts";
 import type { JournalRow } from "../market/changes/change.ts";
-import { erasuresIn, journalWithout, withoutCustomer } from "../market/changes/erased-rows.ts";
-import { eventsIn } from "../market/changes/event-changes.ts";
+import { eraseFromJournalRow, erasuresIn, withoutCustomer } from "../market/changes/erased-rows.ts";
+import { orderEventsIn } from "../market/changes/event-changes.ts";
 import { returnsIn, withLaterChanges } from "../market/changes/order-changes.ts";
 import type { ApplyResult } from "../market/core/apply.ts";
 import type { MarketDefinition } from "../market/definition/definition.ts";
@@ -49,13 +49,13 @@ export class Shop {
   readonly cancellations: CancellationRow[] = [];
   readonly journal: JournalRow<JournalChange>[] = [];
   readonly tables = new Map(schema.tables.map((each) => [each.name, new KeyedRows(each)]));
-  readonly keyAnswers: StoredReply[] = [];
-  readonly sessionAnswers = new Map<string, StoredReply>();
-  readonly closed: number[] = [];
+  readonly repliesByKey: StoredReply[] = [];
+  readonly repliesBySession = new Map<string, StoredReply>();
+  readonly closedSessions: number[] = [];
   lastRows: RowChanges | undefined;
   /** The items that the last entry changed. */
   lastItems: readonly ItemRow[] = [];
-  readonly #known = new StoredRowCache(schema);
+  readonly #storedRows = new StoredRowCache(schema);
 
   /** Pass `before` to start with the orders, the journal and the stored replies of another `Shop`. */
   constructor(market: Market = emptyMarket(), before?: Shop) {
@@ -63,13 +63,13 @@ export class Shop {
     if (before === undefined) return;
     this.orders.push(...before.orders);
     this.journal.push(...before.journal);
-    const { orders, cancellations, journal, keyAnswers: answers } = before;
-    this.#known.remember({ orders, cancellations, journal, answers });
+    const { orders, cancellations, journal, repliesByKey: answers } = before;
+    this.#storedRows.remember({ orders, cancellations, journal, answers });
   }
 
   run(commands: readonly Command[]): ApplyResult<Reply> {
-    const applied = apply(this.market, { at, commands }, this.#known);
-    this.#keep(applied.rows);
+    const applied = apply(this.market, { at, commands }, this.#storedRows);
+    this.#storeRows(applied.rows);
     this.lastItems = applied.items;
     return applied;
   }
@@ -92,7 +92,7 @@ export class Shop {
     const order = present(findOrder(this.orders, number), `order ${number}`);
     return withLaterChanges(
       { order, cancellation: this.cancellations.find(isOwn) },
-      { returns: returnsIn(this.journal).filter(isOwn), events: eventsIn(this.journal).filter(isOwn) },
+      { returns: returnsIn(this.journal).filter(isOwn), events: orderEventsIn(this.journal).filter(isOwn) },
     );
   }
 
@@ -110,19 +110,20 @@ export class Shop {
     for (const row of this.orders) sum.add(orderHash(row));
     for (const row of this.cancellations) sum.add(cancellationHash(row));
     for (const row of this.journal) sum.add(schema.journalHash(row));
-    for (const answer of [...this.keyAnswers, ...this.sessionAnswers.values()])
+    for (const answer of [...this.repliesByKey, ...this.repliesBySession.values()])
       sum.add(schema.answerHash(answer));
     return formatHash(sum.value());
   }
 
-  #keep(rows: RowChanges): void {
+  #storeRows(rows: RowChanges): void {
     this.lastRows = rows;
-    this.#known.remember(rows);
+    this.#storedRows.remember(rows);
     for (const { table: name, removed, rows: changed } of rows.tables) {
       const kept = this.rowsOf(schema.tableNamed(name));
       for (const key of removed) kept.delete(key);
       for (const row of changed) kept.set(row);
-      if (name === sessionsTable.name) this.closed.push(...removed.map(([session]) => Number(session)));
+      if (name === sessionsTable.name)
+        this.closedSessions.push(...removed.map(([session]) => Number(session)));
     }
     this.orders.push(...rows.orders);
     this.cancellations.push(...rows.cancellations);
@@ -132,12 +133,13 @@ export class Shop {
         this.orders[i] = withoutCustomer(this.orders[i] as OrderRow);
       for (const [i, row] of this.journal.entries())
         if (changes.includes(row.position))
-          this.journal[i] = journalWithout(schema, row, erased) as JournalRow<JournalChange>;
+          this.journal[i] = eraseFromJournalRow(schema, row, erased) as JournalRow<JournalChange>;
     }
-    for (const { session, sequence } of rows.forgotten) this.sessionAnswers.delete(`${session}/${sequence}`);
+    for (const { session, sequence } of rows.forgotten)
+      this.repliesBySession.delete(`${session}/${sequence}`);
     for (const answer of rows.answers) {
-      if (answer.id.kind === "key") this.keyAnswers.push(answer);
-      else this.sessionAnswers.set(`${answer.id.session}/${answer.id.sequence}`, answer);
+      if (answer.id.kind === "key") this.repliesByKey.push(answer);
+      else this.repliesBySession.set(`${answer.id.session}/${answer.id.sequence}`, answer);
     }
   }
 }
@@ -171,7 +173,7 @@ export function inSession(sequence: number, session = 2): RequestId {
   return { kind: "session", session: sessionId(session), sequence };
 }
 
-export function underKey(word: number): RequestId {
+export function idempotencyKeyId(word: number): RequestId {
   const key: Hash128 = [word, 1, 2, 3];
   return { kind: "client", key, earlier: [] };
 }

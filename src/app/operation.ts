@@ -1,7 +1,7 @@
 /** Collects the subcommands, settings, events and metrics that the features declare for operators. */
 
 import type { EventKind, EventOf } from "../lib/event.ts";
-import type { Family } from "../lib/metric.ts";
+import type { MetricFamily } from "../lib/metric.ts";
 import type { Feature } from "../market/core/feature.ts";
 import { features } from "./features.ts";
 
@@ -32,6 +32,6 @@ type EventsOf<F> = F extends Required<Pick<Feature, "events">> ? EventOf<F["even
 export type FeatureEvent = EventsOf<(typeof features)[number]>;
 
 /** The gauges that features add to an order replica's metrics. */
-export const featureGauges: Readonly<Record<string, Family>> = Object.fromEntries(
+export const featureGauges: Readonly<Record<string, MetricFamily>> = Object.fromEntries(
   collectFromFeatures(({ gauges }) => gauges).map(({ name, help }) => [name, { type: "gauge", help }]),
 );

@@ -13,7 +13,7 @@
  * 4. The command's own `decide` runs. For a new hold it checks the market's limit on held lines, and the hold's length and
  *    units (`makeHold` in features/holds/rules.ts). For orders and holds it checks the allowed sides, unknown and retired
  *    items, locations, stock, prices, sale dates, limits per order and per customer (which require a customer), and the
- *    ranges of totals, volumes, parts and counted customers (`selectLines` in features/orders/place-order.ts).
+ *    ranges of totals, volumes, parts and counted customers (`checkAndAllocateLines` in features/orders/place-order.ts).
  * 5. The policies see the result from right to left, and some write rows. For example, `saleAdmission` spends the ticket,
  *    `buyerLimits` charges the buyer's time, and `endBoughtEntries` removes entries from waiting lists.
  * 6. If the command has freed units, `onStockReleased` runs.

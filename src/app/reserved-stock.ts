@@ -7,17 +7,17 @@
 import { hasExpiredHolds } from "../features/holds/rules.ts";
 import { type HoldRow, holdsTable } from "../features/holds/tables.ts";
 import { decodeImportRows } from "../features/imports/import-rows.ts";
-import { partsTable } from "../features/imports/tables.ts";
+import { stagedPartsTable } from "../features/imports/tables.ts";
 import { areOffersPaused } from "../features/waiting-lists/pause.ts";
 import { findEntry } from "../features/waiting-lists/queries.ts";
-import { entriesTable } from "../features/waiting-lists/tables.ts";
+import { waitingListTable } from "../features/waiting-lists/tables.ts";
 import { formatHash, type Hash128 } from "../lib/hash128.ts";
 import type { AnyCommand } from "../market/core/command.ts";
 import { indexOf, type Market, rowsOf } from "../market/state/market.ts";
 
 export type { HoldRow };
 
-type Commands = Iterable<AnyCommand & Readonly<Record<string, unknown>>>;
+type CommandSequence = Iterable<AnyCommand & Readonly<Record<string, unknown>>>;
 
 /** Returns the active holds, keyed by their formatted ids, oldest first. The map is live: later commands update it. */
 export const activeHolds = (market: Market): ReadonlyMap<string, HoldRow> =>
@@ -27,7 +27,7 @@ export const activeHolds = (market: Market): ReadonlyMap<string, HoldRow> =>
  * Yields the command that releases a hold. If the id belongs to a waiting-list entry that has no offer yet, the command
  * removes that entry.
  */
-export function* endHold(market: Market, hold: Hash128): Commands {
+export function* endHold(market: Market, hold: Hash128): CommandSequence {
   if (activeHolds(market).has(formatHash(hold))) yield { kind: "release-hold", hold };
   else if (findEntry(market, hold) !== undefined) yield { kind: "leave-waiting-list", hold };
 }
@@ -36,27 +36,27 @@ export function* endHold(market: Market, hold: Hash128): Commands {
  * Yields the command that withdraws an active hold. If the hold is an offer and offers are paused, its customer returns
  * to the waiting list.
  */
-export function* withdrawHold(market: Market, hold: Hash128): Commands {
+export function* withdrawHold(market: Market, hold: Hash128): CommandSequence {
   if (activeHolds(market).has(formatHash(hold))) yield { kind: "release-holds", ids: [hold] };
 }
 
 /** Yields `expire-holds` until no expired hold has units. An expired hold cannot be released in any other way. */
-export function* endExpiredHolds(market: Market): Commands {
+export function* endExpiredHolds(market: Market): CommandSequence {
   while (hasExpiredHolds(market)) yield { kind: "expire-holds" };
 }
 
 /** Whether a waiting list might at once offer any freed units, perhaps to a customer whose offer was just withdrawn. */
 export const mayMakeOffers = (market: Market): boolean =>
   !areOffersPaused(market) &&
-  (rowsOf(market, entriesTable).size > 0 ||
+  (rowsOf(market, waitingListTable).size > 0 ||
     [...activeHolds(market).values()].some(({ marks }) => marks?.isOffer));
 
 /**
  * Yields the commands that finish an accepted import, or that discard one that is only staged, as a started market
  * would.
  */
-export function* endImport(market: Market): Commands {
-  const importing = indexOf(market, partsTable);
+export function* endImport(market: Market): CommandSequence {
+  const importing = indexOf(market, stagedPartsTable);
   while (importing.isAccepted) yield { kind: "apply-import" };
   const [first] = importing.parts;
   if (first !== undefined)
@@ -65,7 +65,7 @@ export function* endImport(market: Market): Commands {
 
 /** The names of the items that `endImport` adds, in the order of their ids. */
 export function itemsToImport(market: Market): readonly string[] {
-  const { parts, isAccepted } = indexOf(market, partsTable);
+  const { parts, isAccepted } = indexOf(market, stagedPartsTable);
   return (isAccepted ? parts : []).flatMap(({ rows }) =>
     [...decodeImportRows(rows)].flatMap((row) => (row.kind === "add-item" ? row.item.name : [])),
   );

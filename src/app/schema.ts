@@ -10,7 +10,7 @@ import type { ChangeRow } from "../market/changes/change.ts";
 import { type ApplyResult, applyBatch, type Batch } from "../market/core/apply.ts";
 import type { AnyCommand } from "../market/core/command.ts";
 import type { KernelCommand } from "../market/core/kernel-commands.ts";
-import { assemble, type Schema } from "../market/core/schema.ts";
+import { assembleSchema, type Schema } from "../market/core/schema.ts";
 import { createMarket, type Market, replaceMarket } from "../market/state/market.ts";
 import type {
   AnyReply,
@@ -28,10 +28,10 @@ import { accessSince, correctionsSince } from "../market/versions.ts";
 import { features } from "./features.ts";
 import { policies } from "./policies.ts";
 
-export const schema: Schema = assemble(features, policies);
+export const schema: Schema = assembleSchema(features, policies);
 export const { latestRules, rulesOf } = schema;
 
-export const knowsRules = (version: number): boolean => version >= 1 && version <= latestRules;
+export const supportsRulesVersion = (version: number): boolean => version >= 1 && version <= latestRules;
 
 type ListedFeature = (typeof features)[number];
 type Commands = ListedFeature["commands"][number];
@@ -81,7 +81,7 @@ export function requiredRules(command: AnyCommand): number {
 }
 
 /** Returns the commands that features want the leader to append along with the next tick. */
-export function proposedWithTick(market: Market): readonly Command[] {
+export function commandsProposedWithTick(market: Market): readonly Command[] {
   return schema.commands.flatMap(({ name: kind, propose }) => {
     const body = propose?.(market);
     return body === undefined ? [] : [{ kind, ...body } as Command];
@@ -105,12 +105,12 @@ export function commandText(command: AnyCommand): string {
 export const replyText = (reply: AnyReply): string => schema.kindOfReply(reply).describe(reply);
 
 /** A buffer that all encoding functions in this file reuse. */
-const scratch = new ByteWriter(4_096);
+const scratchWriter = new ByteWriter(4_096);
 
 function encode<T>(codec: Codec<T>, value: T): Uint8Array {
-  scratch.reset();
-  codec.write(scratch, value);
-  return scratch.copy();
+  scratchWriter.reset();
+  codec.write(scratchWriter, value);
+  return scratchWriter.copy();
 }
 
 /** Throws `DecodeError` unless the bytes are exactly one value. */
@@ -133,14 +133,14 @@ const batchVersion = 2;
 
 /** Joins encoded commands into a log entry's payload. `at` is the leader's time in Unix milliseconds. */
 export function encodeBatch(at: number, commands: readonly Uint8Array[]): Uint8Array {
-  scratch.reset();
-  scratch.u8(batchVersion);
-  scratch.varint(at);
-  scratch.varint(commands.length);
+  scratchWriter.reset();
+  scratchWriter.u8(batchVersion);
+  scratchWriter.varint(at);
+  scratchWriter.varint(commands.length);
   // Each command is copied only once, directly into the final payload.
-  const payload = new Uint8Array(commands.reduce((size, each) => size + each.length, scratch.length));
-  payload.set(scratch.peek());
-  let offset = scratch.length;
+  const payload = new Uint8Array(commands.reduce((size, each) => size + each.length, scratchWriter.length));
+  payload.set(scratchWriter.peek());
+  let offset = scratchWriter.length;
   for (const each of commands) {
     payload.set(each, offset);
     offset += each.length;

@@ -9,7 +9,7 @@ import {
   type ParsedSubcommand,
   parseCommandLine,
   requireFlagsPassedOn,
-  specOf,
+  subcommandSpec,
 } from "./arguments/parse.ts";
 import {
   misspeltVariableWarnings,
@@ -24,7 +24,7 @@ async function runSubcommand(
   { subcommand, operands }: ParsedSubcommand,
   { flags, settings }: ResolvedFlags,
 ): Promise<ExitCode> {
-  const { request } = specOf(subcommand);
+  const { request } = subcommandSpec(subcommand);
   if (request === undefined)
     return await (await loadProgram(subcommand)).run(flags as never, operands, settings);
   const reply = await ask(String(flags.data), request(operands, flags));
@@ -51,7 +51,7 @@ async function run(words: readonly string[]): Promise<ExitCode> {
       process.stdout.write(`${versionText()}\n`);
       return exitCodes.ok;
     case "run": {
-      if (specOf(parsed.subcommand).settings !== undefined)
+      if (subcommandSpec(parsed.subcommand).settings !== undefined)
         for (const warning of misspeltVariableWarnings(process.env)) process.stderr.write(`${warning}\n`);
       const resolved = await resolveFlags(parsed, process.env);
       warnAboutNpmBanner(parsed);

@@ -7,7 +7,7 @@ import { unbundledUrl } from "./programs/unbundled-url.ts";
  * The subcommands whose modules are part of the CLI's JavaScript bundle (scripts/bundle.ts), which these imports
  * achieve. `console` and `process` are not bundled, because they share modules with lab/.
  */
-const bundled: Readonly<Record<string, () => Promise<SubcommandProgram>>> = {
+const bundledSubcommands: Readonly<Record<string, () => Promise<SubcommandProgram>>> = {
   access: () => import("./subcommands/access.ts"),
   "archive-upkeep": () => import("./subcommands/archive-maintenance.ts"),
   archive: () => import("./subcommands/archive.ts"),
@@ -31,7 +31,7 @@ const bundled: Readonly<Record<string, () => Promise<SubcommandProgram>>> = {
 };
 
 export async function loadProgram(subcommand: string): Promise<SubcommandProgram> {
-  const load = bundled[subcommand];
+  const load = bundledSubcommands[subcommand];
   if (load !== undefined) return await load();
   if (Object.hasOwn(labSubcommands, subcommand)) return await (await loadLab()).loadProgram(subcommand);
   return await import(unbundledUrl(`src/cli/subcommands/${subcommand}`));

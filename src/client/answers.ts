@@ -11,7 +11,7 @@ import type { Refused } from "./types.ts";
  * These refusals have the status 403, but are about a buyer's waiting-room ticket and not about the caller's
  * credentials.
  */
-const ticketReasons: ReadonlySet<string | undefined> = new Set(["not-admitted", "invalid-ticket"]);
+const ticketRefusalReasons: ReadonlySet<string | undefined> = new Set(["not-admitted", "invalid-ticket"]);
 
 /** Parses the data in the reply to a read. */
 export function readData<T>(answer: Answered, parse: (body: Fields) => T): T {
@@ -45,8 +45,8 @@ export function changeResult<T>(reply: FinalReply, key: string, parse: (body: Fi
  */
 export function refusalOf({ answer, first }: FinalReply, key: string | undefined): Refused {
   const { status } = answer;
-  const lacksAccess = isUnauthorised(status) && !ticketReasons.has(reasonIn(answer.body));
-  if (!isRefusal(status) || lacksAccess) throw unexpected(answer, key, first);
+  const lacksAccess = isUnauthorised(status) && !ticketRefusalReasons.has(reasonIn(answer.body));
+  if (!isClientErrorStatus(status) || lacksAccess) throw unexpected(answer, key, first);
   const refusal = refusalIn(answer, key);
   if (!hasBazaarError(answer.body, status)) throw unexpected(answer, key, first);
   switch (refusal.reason) {
@@ -69,7 +69,7 @@ export function refusalOf({ answer, first }: FinalReply, key: string | undefined
 export function isBatchWhole(body: string): boolean {
   try {
     const results = parseBatch(parseBody(body).data);
-    return results.every((result) => result.kind === "placed" || isRefusal(result.status));
+    return results.every((result) => result.kind === "placed" || isClientErrorStatus(result.status));
   } catch (error) {
     if (!(error instanceof MalformedReply)) throw error;
     return true; // The reply is final, and `changeResult` throws for it.
@@ -81,7 +81,7 @@ export function refusalIn(answer: Answered, key: string | undefined): Refused {
   return parseOrThrow(answer, key, (body) => parseRefusal(parseBody(body).error, answer.status));
 }
 
-function isRefusal(status: number): boolean {
+function isClientErrorStatus(status: number): boolean {
   return status >= 400 && status < 500;
 }
 
@@ -96,7 +96,7 @@ function isUnauthorised(status: number): boolean {
  */
 export function unexpected({ status, body }: Answered, key: string | undefined, first = true): ClientFailure {
   const code = isUnauthorised(status) ? "not-authorised" : "bad-reply";
-  const definite = key === undefined || (first && isRefusal(status));
+  const definite = key === undefined || (first && isClientErrorStatus(status));
   return new ClientFailure(code, `status ${status}: ${body.slice(0, 200)}`, { definite, status, key });
 }
 

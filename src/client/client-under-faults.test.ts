@@ -8,7 +8,7 @@ import type { Fault } from "./fake-http.test-support.ts";
 import { type FakeOptions, startFakeService } from "./fake-service.test-support.ts";
 
 /** Injects the fault into the first `count` orders only. */
-function firstOrders(count: number, fault: Fault): FakeOptions {
+function faultInFirstOrders(count: number, fault: Fault): FakeOptions {
   let left = count;
   return { fault: ({ method }) => (method === "POST" && left-- > 0 ? fault : undefined) };
 }
@@ -29,7 +29,7 @@ test("an item change whose reply is lost is retried, and takes effect only once"
 });
 
 test("an order whose reply is lost is retried with the same idempotency key, and placed only once", async (t) => {
-  const { client, service } = await startClientAndService(t, firstOrders(2, { kind: "drop-after" }));
+  const { client, service } = await startClientAndService(t, faultInFirstOrders(2, { kind: "drop-after" }));
   const result = await client.order(sampleOrder);
   assert(result.kind === "placed");
   assert.equal(result.facts.replayed, true);
@@ -44,7 +44,7 @@ test("an order whose reply is lost is retried with the same idempotency key, and
 });
 
 test("an order that is never answered is sent again on another connection", async (t) => {
-  const { client, service } = await startClientAndService(t, firstOrders(1, { kind: "hang" }), {
+  const { client, service } = await startClientAndService(t, faultInFirstOrders(1, { kind: "hang" }), {
     attemptTimeoutMs: 30,
   });
   assert.equal((await client.order(sampleOrder)).kind, "placed");
@@ -55,7 +55,7 @@ test("an order that is never answered is sent again on another connection", asyn
 });
 
 test("the timeout doubles with every attempt that gets no reply", async (t) => {
-  const { client } = await startClientAndService(t, firstOrders(2, { kind: "hang" }), {
+  const { client } = await startClientAndService(t, faultInFirstOrders(2, { kind: "hang" }), {
     attemptTimeoutMs: 30,
   });
   const { facts } = await client.order(sampleOrder);
@@ -95,7 +95,7 @@ test("the client replaces a connection after a few seconds of use, so that its r
 test("after a 503, the client waits at least as long as Retry-After says before it retries", async (t) => {
   const { client, service } = await startClientAndService(
     t,
-    firstOrders(1, { kind: "status", status: 503, headers: { "retry-after": "1" } }),
+    faultInFirstOrders(1, { kind: "status", status: 503, headers: { "retry-after": "1" } }),
   );
   const result = await client.order(sampleOrder);
   assert(result.kind === "placed");
@@ -107,7 +107,7 @@ test("after a 503, the client waits at least as long as Retry-After says before 
 test("after a 504, the client retries with the same idempotency key and returns the order's outcome", async (t) => {
   const { client, service } = await startClientAndService(
     t,
-    firstOrders(1, { kind: "status", status: 504, apply: true }),
+    faultInFirstOrders(1, { kind: "status", status: 504, apply: true }),
   );
   const result = await client.order(sampleOrder);
   assert(result.kind === "placed");

@@ -42,7 +42,7 @@ test("if a proxy forbids `/cluster` on an older service, the client finds the it
 });
 
 /** Creates a client whose clock advances by 0.6 s each time it is read. */
-function hurried(t: TestContext, url: string): BazaarClient {
+function clientWithFastClock(t: TestContext, url: string): BazaarClient {
   let ns = 0;
   const client = new BazaarClient({ url, clock: () => (ns += 600_000_000) });
   t.after(() => client.close());
@@ -53,7 +53,7 @@ test("if `/cluster` answers only 503, the client finds the items' URL path by tr
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 503 } : undefined),
   });
-  assert.equal(await hurried(t, service.url).resource(), "stocks");
+  assert.equal(await clientWithFastClock(t, service.url).resource(), "stocks");
 });
 
 test("if no built-in path for items exists, the client retries `/cluster` until it reports the market's own path", async (t) => {
@@ -65,7 +65,7 @@ test("if no built-in path for items exists, the client retries `/cluster` until 
       return { kind: "body", body: JSON.stringify({ data: cluster }) };
     },
   });
-  assert.equal(await hurried(t, service.url).resource(), "plants");
+  assert.equal(await clientWithFastClock(t, service.url).resource(), "plants");
 });
 
 test("the client reads all items page by page, and fetches a page only when the iteration reaches it", async (t) => {

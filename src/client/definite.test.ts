@@ -6,15 +6,18 @@ import assert from "node:assert/strict";
 import http from "node:http";
 import { test } from "node:test";
 import { sampleOrder } from "./client.test-support.ts";
-import { type Answer, startFakeHttp } from "./fake-http.test-support.ts";
+import { type FakeAnswer, startFakeHttp } from "./fake-http.test-support.ts";
 import { NodeTransport } from "./node-transport.ts";
-import { refusal, startScriptedClient } from "./scripted.test-support.ts";
+import { refusalAnswer, startScriptedClient } from "./scripted.test-support.ts";
 import { Sender } from "./sender.ts";
 
 /** Adds a Retry-After that is longer than the client's deadline, so that the client gives up at once. */
-const lasting = (answer: Answer): Answer => ({ ...answer, headers: { "retry-after": "3600" } });
+const withLongRetryAfter = (answer: FakeAnswer): FakeAnswer => ({
+  ...answer,
+  headers: { "retry-after": "3600" },
+});
 const proxyError = { status: 503, body: "upstream connect error or disconnect/reset before headers" };
-const change = { method: "POST", path: "/orders", headers: {}, body: "{}" } as const;
+const orderRequest = { method: "POST", path: "/orders", headers: {}, body: "{}" } as const;
 
 test("after an error reply from a proxy, whatever its status, the client reports that the order may have taken effect", async (t) => {
   for (const status of [302, 401, 403, 408, 409, 429, 503])
@@ -23,10 +26,10 @@ test("after an error reply from a proxy, whatever its status, the client reports
       proxyError.body,
       { error: { code: status, message: "Try later." } },
       { error: { reason: "upstream-reset" } },
-      refusal(504, "outcome-unknown").body,
-      refusal(503, "backendError").body,
+      refusalAnswer(504, "outcome-unknown").body,
+      refusalAnswer(503, "backendError").body,
     ]) {
-      const { client } = await startScriptedClient(t, [lasting({ status, body })]);
+      const { client } = await startScriptedClient(t, [withLongRetryAfter({ status, body })]);
       await assert.rejects(client.order(sampleOrder, "k"), { definite: false, status, key: "k" });
     }
 });
@@ -34,9 +37,13 @@ test("after an error reply from a proxy, whatever its status, the client reports
 test("after Bazaar's own error reply, the client reports that the order had no effect, unless a proxy answered an earlier attempt", async (t) => {
   const reasons = { unauthorized: 401, "request-timeout": 408, "too-many-requests": 429, unavailable: 503 };
   for (const [reason, status] of Object.entries(reasons)) {
-    const { client } = await startScriptedClient(t, [proxyError, lasting(refusal(status, reason))], {
-      attemptTimeoutMs: 30_000,
-    });
+    const { client } = await startScriptedClient(
+      t,
+      [proxyError, withLongRetryAfter(refusalAnswer(status, reason))],
+      {
+        attemptTimeoutMs: 30_000,
+      },
+    );
     await assert.rejects(client.order(sampleOrder), { definite: false, status });
     await assert.rejects(client.order(sampleOrder), { definite: true, status });
   }
@@ -47,7 +54,7 @@ test("a write request without an idempotency key is not retried after a proxy's 
   t.after(() => proxy.close());
   const sender = new Sender({ url: proxy.url });
   t.after(() => sender.close());
-  await sender.send(change, { kind: "change", key: undefined });
+  await sender.send(orderRequest, { kind: "change", key: undefined });
   assert.equal(proxy.requests.length, 1);
 });
 
@@ -59,8 +66,8 @@ test("a request that times out while waiting for a pooled connection is reported
   t.after(() => service.close());
   const transport = new NodeTransport(new URL(service.url), 1, () => 0);
   t.after(() => transport.close());
-  void transport.send(change, { silenceMs: 60_000, wholeMs: 60_000 });
-  assert.partialDeepStrictEqual(await transport.send(change, { silenceMs: 1, wholeMs: 1 }), {
+  void transport.send(orderRequest, { silenceMs: 60_000, wholeMs: 60_000 });
+  assert.partialDeepStrictEqual(await transport.send(orderRequest, { silenceMs: 1, wholeMs: 1 }), {
     definite: true,
   });
 });
@@ -76,7 +83,7 @@ test("a lost reply leaves the order's outcome unknown, even if the runtime's `no
   });
   const { client } = await startScriptedClient(t, [
     { kind: "drop-after" },
-    lasting(refusal(503, "unavailable")),
+    withLongRetryAfter(refusalAnswer(503, "unavailable")),
   ]);
   await assert.rejects(client.order(sampleOrder), { code: "outcome-unknown", definite: false });
 });

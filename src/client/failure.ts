@@ -24,17 +24,17 @@ export type ClientFailureCode =
   /** `close` was called. */
   | "closed";
 
-const brand = Symbol.for("bazaar.ClientFailure");
+const clientFailureBrand = Symbol.for("bazaar.ClientFailure");
 
 export class ClientFailure extends Error {
   static {
     // A program may load several copies of this class: from both packages, and with both `import` and `require`.
     // `instanceof` accepts the failures of all of them. A subclass keeps the usual check.
-    Object.defineProperty(ClientFailure.prototype, brand, { value: true });
+    Object.defineProperty(ClientFailure.prototype, clientFailureBrand, { value: true });
     Object.defineProperty(ClientFailure, Symbol.hasInstance, {
       value(this: unknown, other: unknown): boolean {
         return this === ClientFailure
-          ? brand in Object(other)
+          ? clientFailureBrand in Object(other)
           : Function.prototype[Symbol.hasInstance].call(this, other);
       },
     });

@@ -5,7 +5,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
-export interface Answer {
+export interface FakeAnswer {
   readonly status: number;
   /** A string is sent as it is, anything else as JSON. */
   readonly body: unknown;
@@ -48,7 +48,7 @@ export interface FakeHttp {
 }
 
 export async function startFakeHttp(
-  answer: (seen: SeenRequest, body: string) => Answer,
+  answer: (seen: SeenRequest, body: string) => FakeAnswer,
   fault: (seen: SeenRequest) => Fault | undefined = () => undefined,
 ): Promise<FakeHttp> {
   const requests: SeenRequest[] = [];
@@ -61,7 +61,7 @@ export async function startFakeHttp(
   };
 
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const body = await textOf(request);
+    const body = await readRequestBody(request);
     const key = request.headers["idempotency-key"];
     const seen: SeenRequest = {
       method: request.method ?? "",
@@ -86,7 +86,7 @@ export async function startFakeHttp(
         if (failing.apply === true) answer(seen, body);
         const { status, reason = "unavailable", headers = {} } = failing;
         const error = { code: status, reason, message: reason };
-        send(response, { status, body: { error }, headers });
+        writeAnswer(response, { status, body: { error }, headers });
         return;
       }
       case "drop-after":
@@ -94,7 +94,7 @@ export async function startFakeHttp(
         request.socket.destroy();
         return;
       case undefined:
-        send(response, answer(seen, body));
+        writeAnswer(response, answer(seen, body));
     }
   };
   const server = createServer((request, response) => {
@@ -115,13 +115,13 @@ export async function startFakeHttp(
   };
 }
 
-async function textOf(request: IncomingMessage): Promise<string> {
+async function readRequestBody(request: IncomingMessage): Promise<string> {
   let text = "";
   for await (const chunk of request.setEncoding("utf8")) text += chunk;
   return text;
 }
 
-function send(response: ServerResponse, { status, body, position, headers }: Answer): void {
+function writeAnswer(response: ServerResponse, { status, body, position, headers }: FakeAnswer): void {
   response.writeHead(status, {
     ...(position === undefined ? {} : { "bazaar-position": String(position) }),
     ...headers,

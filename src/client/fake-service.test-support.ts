@@ -1,6 +1,6 @@
 /** A small service in memory with the public API. Tests can make it fail or return wrong data. */
 import {
-  type Answer,
+  type FakeAnswer,
   type FakeHttp,
   type Fault,
   type SeenRequest,
@@ -67,14 +67,14 @@ function changeBody(order: FakeOrder): object {
   };
 }
 
-function refusalReply({ status, reason, ...facts }: FakeRefusal): Answer {
+function refusalReply({ status, reason, ...facts }: FakeRefusal): FakeAnswer {
   return { status, body: { error: { code: status, reason, message: reason, ...facts } } };
 }
 
 const notFoundReply = refusalReply({ status: 404, reason: "not-found" });
 
 /** Builds a reply body with the first page of `rows`, and a `next` cursor if there are more. */
-function pageOf<Row>(
+function renderPage<Row>(
   rows: readonly Row[],
   query: URLSearchParams,
   nameOf: (row: Row) => string,
@@ -86,7 +86,7 @@ function pageOf<Row>(
 }
 
 /** The cursor for a page that begins after this item. Not a number, so that clients do not rely on its form. */
-const cursorOf = ({ id }: FakeItem): string => `i${id}`;
+const itemCursor = ({ id }: FakeItem): string => `i${id}`;
 
 interface OrderBody {
   readonly name: string;
@@ -95,37 +95,39 @@ interface OrderBody {
 }
 
 /** Implements the public API. */
-class Api {
+class FakeApi {
   readonly #market: FakeMarket;
   readonly #options: FakeOptions;
-  readonly #answers = new Map<string, Answer>();
+  readonly #answersByKey = new Map<string, FakeAnswer>();
 
   constructor(market: FakeMarket, options: FakeOptions) {
     this.#market = market;
     this.#options = options;
   }
 
-  answer(seen: SeenRequest, body: string): Answer {
+  answer(seen: SeenRequest, body: string): FakeAnswer {
     const url = new URL(seen.path, "http://fake");
     const [api, ...path] = url.pathname.split("/").slice(1).map(decodeURIComponent);
     if (api !== "api") return notFoundReply;
-    if (seen.method === "GET") return this.#read(path, url.searchParams);
-    const known = seen.key === undefined ? undefined : this.#answers.get(seen.key);
+    if (seen.method === "GET") return this.#handleRead(path, url.searchParams);
+    const known = seen.key === undefined ? undefined : this.#answersByKey.get(seen.key);
     if (known !== undefined) return { ...known, headers: { "idempotent-replayed": "true" } };
-    const answer = this.#change(seen.method, path, body === "" ? undefined : JSON.parse(body));
-    if (seen.key !== undefined) this.#answers.set(seen.key, answer);
+    const answer = this.#handleWrite(seen.method, path, body === "" ? undefined : JSON.parse(body));
+    if (seen.key !== undefined) this.#answersByKey.set(seen.key, answer);
     return answer;
   }
 
-  #change(method: string, [first, second, third]: readonly string[], content: unknown): Answer {
+  #handleWrite(method: string, [first, second, third]: readonly string[], content: unknown): FakeAnswer {
     const market = this.#market;
     if (first === "orders") {
-      if (third === "cancel") return this.#told(market.cancel(Number(second)));
+      if (third === "cancel") return this.#orderAnswer(market.cancel(Number(second)));
       if (third === "return")
-        return this.#told(market.takeBack(Number(second), content as Parameters<FakeMarket["takeBack"]>[1]));
-      if (second !== "batch") return this.#place(content as OrderBody);
+        return this.#orderAnswer(
+          market.takeBack(Number(second), content as Parameters<FakeMarket["takeBack"]>[1]),
+        );
+      if (second !== "batch") return this.#placeOrder(content as OrderBody);
       const { orders } = content as { readonly orders: readonly OrderBody[] };
-      const slots = orders.map((order) => this.#place(order).body);
+      const slots = orders.map((order) => this.#placeOrder(order).body);
       return { status: 200, position: market.position, body: { data: slots } };
     }
     if (first === "customers") {
@@ -142,11 +144,11 @@ class Api {
     return { status: 200, position: market.position, body: { data: itemBody(item) } };
   }
 
-  #place({ name, quantity, type = "buy" }: OrderBody): Answer {
-    return this.#told(this.#market.place(name, type, quantity));
+  #placeOrder({ name, quantity, type = "buy" }: OrderBody): FakeAnswer {
+    return this.#orderAnswer(this.#market.place(name, type, quantity));
   }
 
-  #told(order: FakeOrder | FakeRefusal): Answer {
+  #orderAnswer(order: FakeOrder | FakeRefusal): FakeAnswer {
     const { position } = this.#market;
     if ("reason" in order) return { ...refusalReply(order), position };
     const { number } = order;
@@ -154,7 +156,7 @@ class Api {
     return { status: 200, position, body: { data } };
   }
 
-  #read([first, second]: readonly string[], query: URLSearchParams): Answer {
+  #handleRead([first, second]: readonly string[], query: URLSearchParams): FakeAnswer {
     const { items, orders, position } = this.#market;
     switch (first) {
       case "leader":
@@ -164,7 +166,7 @@ class Api {
         return { status: 200, body: { data: { market: "stocks", leader: "order-3", term: 2, processes } } };
       }
       case "orders": {
-        if (second !== undefined) return this.#order(orders[Number(second)]);
+        if (second !== undefined) return this.#orderLookupAnswer(orders[Number(second)]);
         const of = query.get("name");
         const after = Number(query.get("after") ?? -1);
         const before = Number(query.get("before") ?? Number.POSITIVE_INFINITY);
@@ -174,7 +176,11 @@ class Api {
           )
           .reverse();
         const render = (order: FakeOrder) => ({ number: order.number, ...orderBody(order) });
-        return { status: 200, position, body: pageOf(chosen, query, ({ number }) => `${number}`, render) };
+        return {
+          status: 200,
+          position,
+          body: renderPage(chosen, query, ({ number }) => `${number}`, render),
+        };
       }
       case "changes": {
         const after = Number(query.get("after") ?? 0);
@@ -182,28 +188,28 @@ class Api {
         return { status: 200, position, body: { data: changes, next: `${position}` } };
       }
       case "stocks": {
-        if (second !== undefined) return this.#item(this.#market.item(second));
+        if (second !== undefined) return this.#itemAnswer(this.#market.item(second));
         const topic = query.get("topic");
         const q = query.get("q") ?? "";
-        const after = items.findIndex((item) => cursorOf(item) === query.get("after"));
+        const after = items.findIndex((item) => itemCursor(item) === query.get("after"));
         const chosen = items
           .slice(after + 1)
           .filter((item) => (topic === null || item.topic === topic) && item.name.includes(q));
         const told = this.#options.listPosition?.(position) ?? position;
-        return { status: 200, position: told, body: pageOf(chosen, query, cursorOf, itemBody) };
+        return { status: 200, position: told, body: renderPage(chosen, query, itemCursor, itemBody) };
       }
       default:
         return notFoundReply;
     }
   }
 
-  #item(item: FakeItem | undefined): Answer {
+  #itemAnswer(item: FakeItem | undefined): FakeAnswer {
     if (item === undefined) return refusalReply({ status: 404, reason: "item-not-found" });
     const position = this.#options.readPosition?.(item) ?? item.position;
     return { status: 200, position, body: { data: itemBody(item) } };
   }
 
-  #order(order: FakeOrder | undefined): Answer {
+  #orderLookupAnswer(order: FakeOrder | undefined): FakeAnswer {
     const { lie = (said) => said } = this.#options;
     const told = order && lie({ number: order.number, ...orderBody(order) });
     if (order === undefined || told === undefined)
@@ -214,7 +220,7 @@ class Api {
 
 export async function startFakeService(options: FakeOptions = {}): Promise<FakeService> {
   const market = new FakeMarket(options);
-  const api = new Api(market, options);
+  const api = new FakeApi(market, options);
   const http = await startFakeHttp((seen, body) => api.answer(seen, body), options.fault);
   return { ...http, market };
 }

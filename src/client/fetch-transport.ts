@@ -12,7 +12,7 @@ import {
 
 export class FetchTransport implements Transport {
   readonly #origin: string;
-  readonly #open = new Set<AbortController>();
+  readonly #openRequests = new Set<AbortController>();
 
   constructor(url: URL) {
     this.#origin = url.origin;
@@ -28,10 +28,10 @@ export class FetchTransport implements Transport {
       }, ms);
     const deadline = abortAfter(wholeMs, false);
     let silence = abortAfter(silenceMs, true);
-    this.#open.add(request);
+    this.#openRequests.add(request);
     const end = (): void => {
       request.abort();
-      this.#open.delete(request);
+      this.#openRequests.delete(request);
       what.streamUntil?.removeEventListener("abort", end);
     };
     what.streamUntil?.addEventListener("abort", end);
@@ -72,6 +72,6 @@ export class FetchTransport implements Transport {
   }
 
   close(): void {
-    for (const request of this.#open) request.abort(new Error("the client was closed"));
+    for (const request of this.#openRequests) request.abort(new Error("the client was closed"));
   }
 }

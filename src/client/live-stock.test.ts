@@ -5,18 +5,18 @@ import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { BazaarClient } from "./client.ts";
 import { eventDataReader } from "./event-data.ts";
-import { refusal, startScriptedClient } from "./scripted.test-support.ts";
+import { refusalAnswer, startScriptedClient } from "./scripted.test-support.ts";
 
-const update = (available: number) => ({ items: [{ name: "Rare", available, held: 0 }], stale: true });
-const event = (available: number): string => `data: ${JSON.stringify(update(available))}\n\n`;
-const rare = { name: "Rare" };
-const limit = { timeout: 20_000 };
+const stockUpdate = (available: number) => ({ items: [{ name: "Rare", available, held: 0 }], stale: true });
+const stockEvent = (available: number): string => `data: ${JSON.stringify(stockUpdate(available))}\n\n`;
+const rareItem = { name: "Rare" };
+const testTimeout = { timeout: 20_000 };
 
 /**
  * Starts a server and a client for it. The returned `connection` waits for the next request, and writes `text` as the
  * beginning of its reply.
  */
-async function streaming(t: TestContext) {
+async function startStreamServer(t: TestContext) {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/market`;
@@ -43,17 +43,17 @@ test("server-sent events are parsed however the stream is split into chunks", ()
 
 test(
   "a live stock stream reconnects when its connection breaks or ends, and closes the connection when the caller stops iterating",
-  limit,
+  testTimeout,
   async (t) => {
-    const { client, connection } = await streaming(t);
+    const { client, connection } = await startStreamServer(t);
     let interruptions = 0;
     const stream = client.liveStock({ product: "a&b" }, { onInterruption: () => void interruptions++ });
     const next = async (available: number): Promise<ServerResponse> => {
       const [response, { value }] = await Promise.all([
-        connection(`${event(available)}data: {"ite`),
+        connection(`${stockEvent(available)}data: {"ite`),
         stream.next(),
       ]);
-      assert.deepEqual(value, update(available));
+      assert.deepEqual(value, stockUpdate(available));
       return response;
     };
     (await next(3)).destroy();
@@ -66,30 +66,30 @@ test(
   },
 );
 
-test("a live stock stream reconnects when the server sends nothing for a minute", limit, async (t) => {
-  const { client, connection } = await streaming(t);
-  const stream = client.liveStock(rare, { onInterruption: () => t.mock.timers.reset() });
-  await Promise.all([connection(event(2)), stream.next()]);
+test("a live stock stream reconnects when the server sends nothing for a minute", testTimeout, async (t) => {
+  const { client, connection } = await startStreamServer(t);
+  const stream = client.liveStock(rareItem, { onInterruption: () => t.mock.timers.reset() });
+  await Promise.all([connection(stockEvent(2)), stream.next()]);
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const next = Promise.all([connection(event(1)), stream.next()]);
+  const next = Promise.all([connection(stockEvent(1)), stream.next()]);
   await new Promise(setImmediate);
   t.mock.timers.tick(60_000);
-  assert.deepEqual((await next)[1].value, update(1));
+  assert.deepEqual((await next)[1].value, stockUpdate(1));
 });
 
 test(
   "aborting the signal or closing the client ends a live stock stream and closes its connection",
-  limit,
+  testTimeout,
   async (t) => {
-    const { client, connection } = await streaming(t);
+    const { client, connection } = await startStreamServer(t);
     const stop = new AbortController();
     const endings = [
       [stop.signal, () => stop.abort(), { name: "AbortError" }],
       [undefined, () => client.close(), { code: "closed" }],
     ] as const;
     for (const [signal, end, expected] of endings) {
-      const stream = client.liveStock(rare, { signal, onInterruption: () => assert.fail("interrupted") });
-      const [response] = await Promise.all([connection(event(1)), stream.next()]);
+      const stream = client.liveStock(rareItem, { signal, onInterruption: () => assert.fail("interrupted") });
+      const [response] = await Promise.all([connection(stockEvent(1)), stream.next()]);
       const ended = Promise.all([assert.rejects(stream.next(), expected), once(response, "close")]);
       end();
       await ended;
@@ -99,11 +99,11 @@ test(
 
 test("a live stock stream throws if its first request is refused, or is not answered with events", async (t) => {
   const { client } = await startScriptedClient(t, [
-    refusal(404, "item-not-found"),
-    refusal(401, "unauthorized"),
+    refusalAnswer(404, "item-not-found"),
+    refusalAnswer(401, "unauthorized"),
     { status: 200, body: "<html>" },
   ]);
-  await assert.rejects(client.liveStock(rare).next(), { status: 404, message: /item-not-found/ });
-  await assert.rejects(client.liveStock(rare).next(), { code: "not-authorised" });
-  await assert.rejects(client.liveStock(rare).next(), { code: "unreachable" });
+  await assert.rejects(client.liveStock(rareItem).next(), { status: 404, message: /item-not-found/ });
+  await assert.rejects(client.liveStock(rareItem).next(), { code: "not-authorised" });
+  await assert.rejects(client.liveStock(rareItem).next(), { code: "unreachable" });
 });

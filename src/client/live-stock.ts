@@ -9,7 +9,7 @@ import type { Lasting, LiveStock, LiveSubject } from "./sale-types.ts";
 /**
  * The service writes a keep-alive comment every 15 s, so a stream that is silent for this long has lost its connection.
  */
-const silenceMs = 40_000;
+const streamSilenceMsMax = 40_000;
 
 export async function* followStock(
   api: Requester,
@@ -18,7 +18,7 @@ export async function* followStock(
 ): AsyncGenerator<LiveStock, never, undefined> {
   for (let hasBegun = false; ; ) {
     try {
-      for await (const update of connect(api, of, signal)) {
+      for await (const update of streamOneConnection(api, of, signal)) {
         hasBegun = true;
         yield update;
       }
@@ -31,7 +31,7 @@ export async function* followStock(
 }
 
 /** Yields the updates of one connection. Throws `unreachable` when the connection ends. */
-async function* connect(
+async function* streamOneConnection(
   api: Requester,
   of: LiveSubject,
   signal: AbortSignal | undefined,
@@ -49,7 +49,7 @@ async function* connect(
     if (answer.stream === undefined) throw unexpected(answer, undefined);
     const eventsIn = eventDataReader();
     for (;;) {
-      const silence = setTimeout(close, silenceMs);
+      const silence = setTimeout(close, streamSilenceMsMax);
       const piece = await answer.stream().catch(() => undefined);
       clearTimeout(silence);
       api.sender.checkOpen(signal);

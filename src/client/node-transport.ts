@@ -25,7 +25,7 @@ export const hasNodeModules =
 
 export class NodeTransport implements Transport {
   readonly #target: Target;
-  readonly #open = new Set<ClientRequest>();
+  readonly #openRequests = new Set<ClientRequest>();
 
   constructor(url: URL, connections: number, clock: ClockNs) {
     const isSecure = url.protocol === "https:";
@@ -36,7 +36,7 @@ export class NodeTransport implements Transport {
       maxFreeSockets: connections,
       scheduling: "fifo",
     });
-    renewConnections(agent, connectionAgeMsMax, clock);
+    limitConnectionAge(agent, connectionAgeMsMax, clock);
     // URLs have brackets around IPv6 addresses, but `connect` expects none.
     const hostname = url.hostname.replace(/^\[|\]$/g, "");
     this.#target = { agent, hostname, port: Number(url.port || (isSecure ? 443 : 80)), isSecure };
@@ -46,10 +46,10 @@ export class NodeTransport implements Transport {
     let sent: ClientRequest | undefined;
     const outcome = await attempt(this.#target, what, timeouts, (request) => {
       sent = request;
-      this.#open.add(request);
+      this.#openRequests.add(request);
     });
-    if (sent !== undefined) this.#open.delete(sent);
-    if (outcome.kind === "lost" && outcome.silent) this.#closeIdle();
+    if (sent !== undefined) this.#openRequests.delete(sent);
+    if (outcome.kind === "lost" && outcome.silent) this.#closeIdleConnections();
     return outcome;
   }
 
@@ -57,20 +57,20 @@ export class NodeTransport implements Transport {
    * Closes all idle connections after a timeout. A paused front-end that does not respond on one connection does not
    * respond on the others either, while new connections may reach another front-end behind the same address.
    */
-  #closeIdle(): void {
+  #closeIdleConnections(): void {
     for (const sockets of Object.values(this.#target.agent.freeSockets)) {
       for (const socket of sockets ?? []) socket.destroy();
     }
   }
 
   close(): void {
-    for (const request of this.#open) request.destroy(new Error("the client was closed"));
+    for (const request of this.#openRequests) request.destroy(new Error("the client was closed"));
     this.#target.agent.destroy();
   }
 }
 
 /** Make `agent` close idle connections whose first request ended more than `ageMsMax` ago. */
-function renewConnections(agent: Agent, ageMsMax: number, clock: ClockNs): void {
+function limitConnectionAge(agent: Agent, ageMsMax: number, clock: ClockNs): void {
   const since = new WeakMap<Duplex, number>();
   const keep = agent.keepSocketAlive.bind(agent);
   // Node calls this when a connection becomes idle. If a request is queued, Node reuses the connection without this

@@ -57,13 +57,14 @@ export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket
 }
 
 /** The result of a write to an order: the `order` after the change, or a refusal. */
-type Changed<Kind, Shown = Order> = ({ readonly kind: Kind; readonly order: Shown } | Refused) & Concluded;
+type OrderWriteResult<Kind, Shown = Order> = ({ readonly kind: Kind; readonly order: Shown } | Refused) &
+  Concluded;
 
-export type FulfillmentResult = Changed<"fulfilled">;
-export type RefundResult = Changed<"refunded">;
-export type OrderChangeResult = Changed<"changed">;
-export type ParcelResult = Changed<"fulfilled", PackingOrder>;
-export type ParcelChangeResult = Changed<"changed", PackingOrder>;
+export type FulfillmentResult = OrderWriteResult<"fulfilled">;
+export type RefundResult = OrderWriteResult<"refunded">;
+export type OrderChangeResult = OrderWriteResult<"changed">;
+export type ParcelResult = OrderWriteResult<"fulfilled", PackingOrder>;
+export type ParcelChangeResult = OrderWriteResult<"changed", PackingOrder>;
 
 /** The default terms of sale for new items. */
 export type ItemDefaults = Api["ItemDefaults"];

@@ -34,7 +34,7 @@ export function parseLocations(value: unknown): StockLocation[] {
 
 export const parseTransfer: Parser<Transfer> = generated.parseTransfer;
 
-const liveItems = listOf((item) => ({
+const parseLiveItems = listOf((item) => ({
   name: text(item, "name"),
   available: integer(item, "available"),
   held: integer(item, "held"),
@@ -42,5 +42,5 @@ const liveItems = listOf((item) => ({
 }));
 
 export function parseLiveStock(event: Fields): LiveStock {
-  return { items: liveItems(event, "items"), ...optionalFields(event, { stale: flag }) };
+  return { items: parseLiveItems(event, "items"), ...optionalFields(event, { stale: flag }) };
 }

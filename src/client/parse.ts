@@ -111,7 +111,7 @@ export const parseReleased: Parser<{ readonly released: number; readonly remaini
  * Parsers for the optional fields of a refusal. They are applied whatever the reason, so that a newer service's unknown
  * refusals keep these fields too.
  */
-const refusalFacts = {
+const commonRefusalFieldParsers = {
   name: text,
   product: text,
   usedBy: text,
@@ -140,7 +140,7 @@ export function parseRefusal(value: unknown, status: number): Refused {
     priceMinor: optionalInteger(error, "priceMinor"),
     order: optionalInteger(error, "order"),
     secondsLeft: optionalInteger(error, "secondsLeft"),
-    ...optionalFields(error, refusalFacts),
+    ...optionalFields(error, commonRefusalFieldParsers),
     ...(details && optionalFields(error, details.parsers)),
   };
 }

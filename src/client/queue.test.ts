@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
-import type { Answer } from "./fake-http.test-support.ts";
-import { ok, refusal, startScriptedClient } from "./scripted.test-support.ts";
+import type { FakeAnswer } from "./fake-http.test-support.ts";
+import { okAnswer, refusalAnswer, startScriptedClient } from "./scripted.test-support.ts";
 import { Sender } from "./sender.ts";
 
-const queued = (status: string, ticket: string, retryIn = 0): Answer =>
-  ok({ ticket, status, retryIn, sale: "open", available: 1, held: 0 });
+const queueReply = (status: string, ticket: string, retryIn = 0): FakeAnswer =>
+  okAnswer({ ticket, status, retryIn, sale: "open", available: 1, held: 0 });
 
 test("waitInQueue polls at the interval that the queue requests, and always sends the latest ticket, even after a missed admission", async (t) => {
-  const steps = [queued("waiting", "a", 0.15), queued("missed", "b"), queued("admitted", "b")];
+  const steps = [queueReply("waiting", "a", 0.15), queueReply("missed", "b"), queueReply("admitted", "b")];
   const { client, bodies, requests } = await startScriptedClient(t, steps);
   const { signal } = new AbortController();
   const seen: string[] = [];
@@ -38,9 +38,9 @@ test("waitInQueue polls at the interval that the queue requests, and always send
 test("waitInQueue obeys the polling interval that the queue requests, but waits at most ten minutes", async (t) => {
   const pause = t.mock.method(Sender.prototype, "pause", () => Promise.resolve());
   const { client } = await startScriptedClient(t, [
-    queued("waiting", "a", 538),
-    queued("waiting", "a", 1e9),
-    queued("admitted", "a"),
+    queueReply("waiting", "a", 538),
+    queueReply("waiting", "a", 1e9),
+    queueReply("admitted", "a"),
   ]);
   await client.waitInQueue("drop", { customer: "ada" });
   assert.deepEqual(
@@ -50,12 +50,12 @@ test("waitInQueue obeys the polling interval that the queue requests, but waits 
 });
 
 test("once it has a ticket, waitInQueue keeps waiting through lost connections and server errors, even beyond the client's deadline", async (t) => {
-  const late: Answer = { ...refusal(503, "unavailable"), headers: { "retry-after": "60" } };
+  const late: FakeAnswer = { ...refusalAnswer(503, "unavailable"), headers: { "retry-after": "60" } };
   const { client, bodies } = await startScriptedClient(t, [
     { kind: "drop-before" },
     late,
-    refusal(500, "internal"),
-    queued("sold-out", "a"),
+    refusalAnswer(500, "internal"),
+    queueReply("sold-out", "a"),
   ]);
   const interruptions: unknown[] = [];
   const result = await client.waitInQueue("drop", {
@@ -75,9 +75,9 @@ test("if waitInQueue cannot reach the service before it has a ticket, it fails a
 test("a 403 about a waiting-room ticket is returned as a refusal, while a 403 about the credentials is thrown", async (t) => {
   const facts = { sale: "drop", why: "used" };
   const { client } = await startScriptedClient(t, [
-    refusal(403, "not-admitted", facts),
-    refusal(403, "invalid-ticket"),
-    refusal(403, "forbidden"),
+    refusalAnswer(403, "not-admitted", facts),
+    refusalAnswer(403, "invalid-ticket"),
+    refusalAnswer(403, "forbidden"),
   ]);
   assert.partialDeepStrictEqual(await client.hold({ name: "Rare", quantity: 1, ticket: "a" }), {
     kind: "refused",
@@ -94,7 +94,7 @@ test("a 403 about a waiting-room ticket is returned as a refusal, while a 403 ab
 test("aborting the signal or closing the client immediately ends waitInQueue's pause between polls", {
   timeout: 20_000,
 }, async (t) => {
-  const { client, requests } = await startScriptedClient(t, [queued("waiting", "a", 60)]);
+  const { client, requests } = await startScriptedClient(t, [queueReply("waiting", "a", 60)]);
   const stop = new AbortController();
   const { signal } = stop;
   const onProgress = (): void => void setImmediate(() => stop.abort(new Error("left")));

@@ -6,7 +6,7 @@ import type { Requester } from "./requester.ts";
 import type { QueueRequest, QueueResult, WaitOptions, WaitResult } from "./sale-types.ts";
 
 /** The minimum and maximum pause between two polls of a queue, whatever interval the service requests. */
-const pauseMs = { min: 100, max: 600_000 } as const;
+const pollPauseMs = { min: 100, max: 600_000 } as const;
 
 export function salePath(name: string): string {
   return `/-/sales/${encodeURIComponent(name)}`;
@@ -48,6 +48,9 @@ export async function waitInQueue(api: Requester, sale: string, options: WaitOpt
     onProgress?.(reply);
     const { kind } = reply;
     if (kind === "admitted" || kind === "sold-out") return { ...reply, kind };
-    await api.sender.pause(Math.min(pauseMs.max, Math.max(pauseMs.min, 1_000 * reply.retryIn)), signal);
+    await api.sender.pause(
+      Math.min(pollPauseMs.max, Math.max(pollPauseMs.min, 1_000 * reply.retryIn)),
+      signal,
+    );
   }
 }

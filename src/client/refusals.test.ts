@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isRefused } from "./refusals.ts";
-import { refusal, startScriptedClient } from "./scripted.test-support.ts";
+import { refusalAnswer, startScriptedClient } from "./scripted.test-support.ts";
 import type { OrderResult, Refused } from "./types.ts";
 
-const wish = { name: "Tea", quantity: 5 };
+const teaOrder = { name: "Tea", quantity: 5 };
 
-function excess(result: OrderResult): number | undefined {
+function amountOverLimit(result: OrderResult): number | undefined {
   if (!isRefused(result, "insufficient-stock", "price-changed")) return undefined;
   if (result.reason === "price-changed") return result.priceMinor - result.limitMinor;
   // @ts-expect-error: only the other reason has this field
@@ -16,23 +16,24 @@ function excess(result: OrderResult): number | undefined {
 
 test("`isRefused` narrows a refusal's type to the fields of its reason", async (t) => {
   const { client } = await startScriptedClient(t, [
-    refusal(409, "insufficient-stock", { name: "Tea", requested: 5, available: 2 }),
-    refusal(409, "price-changed", { name: "Tea", priceMinor: 900, limitMinor: 800 }),
-    refusal(409, "item-retired", { name: "Tea" }),
+    refusalAnswer(409, "insufficient-stock", { name: "Tea", requested: 5, available: 2 }),
+    refusalAnswer(409, "price-changed", { name: "Tea", priceMinor: 900, limitMinor: 800 }),
+    refusalAnswer(409, "item-retired", { name: "Tea" }),
   ]);
-  for (const expected of [3, 100, undefined]) assert.equal(excess(await client.order(wish)), expected);
+  for (const expected of [3, 100, undefined])
+    assert.equal(amountOverLimit(await client.order(teaOrder)), expected);
 });
 
 test("the `Refused` type accepts a reason that the client does not know, and a program can extend it", async (t) => {
   interface Logged extends Refused {
     readonly shop: string;
   }
-  const { client } = await startScriptedClient(t, [refusal(409, "embargo", { name: "Tea" })]);
-  const result = await client.order(wish);
+  const { client } = await startScriptedClient(t, [refusalAnswer(409, "embargo", { name: "Tea" })]);
+  const result = await client.order(teaOrder);
   assert(!isRefused(result, "item-retired") && result.kind === "refused" && result.reason === "embargo");
   assert.equal(result.name, "Tea");
   const logged: Logged = { ...result, shop: "north" };
-  assert.equal(excess({ ...logged, key: result.key, facts: result.facts }), undefined);
+  assert.equal(amountOverLimit({ ...logged, key: result.key, facts: result.facts }), undefined);
   // @ts-expect-error: a misspelt reason
   assert(!isRefused(result, "insufficient-stocks"));
 });

@@ -6,12 +6,12 @@
 import type { refusalDetails } from "./parsers.generated.ts";
 import type { Refused } from "./types.ts";
 
-type Details = typeof refusalDetails;
+type RefusalDetails = typeof refusalDetails;
 
 /** The refusal reasons that this version of the client knows. */
-export type RefusalReason = keyof Details;
+export type RefusalReason = keyof RefusalDetails;
 
-type Parsed<Parsers> = {
+type ParsedFields<Parsers> = {
   readonly [Name in keyof Parsers]: Parsers[Name] extends (...args: never[]) => infer Value ? Value : never;
 };
 
@@ -23,8 +23,8 @@ type WithRequired<All, Names> = Partial<All> & Pick<All, Names & keyof All>;
  */
 export type RefusedFor<Reason extends RefusalReason> = {
   [One in Reason]: Refused & { readonly reason: One } & WithRequired<
-      Parsed<Details[One]["parsers"]>,
-      Details[One]["required"][number]
+      ParsedFields<RefusalDetails[One]["parsers"]>,
+      RefusalDetails[One]["required"][number]
     >;
 }[Reason];
 

@@ -16,7 +16,7 @@ export type Query = Readonly<Record<string, string | number | boolean | undefine
 
 type Headers = Readonly<Record<string, string>>;
 
-type Outcome<T> = (T | Refused) & { readonly key: string; readonly facts: ReplyFacts };
+type WriteOutcome<T> = (T | Refused) & { readonly key: string; readonly facts: ReplyFacts };
 
 /**
  * Matches valid request ids. An id may come from a shop's visitor, so an invalid one is dropped instead of failing the
@@ -35,7 +35,7 @@ export class Requester {
   constructor(options: ClientOptions) {
     const { token } = options;
     this.sender = new Sender(options, typeof token === "function" ? new TokenCache(token) : undefined);
-    this.newKey = options.newKey ?? randomKey;
+    this.newKey = options.newKey ?? randomIdempotencyKey;
     this.#headers = typeof token === "string" ? { authorization: `Bearer ${token}` } : {};
     this.#requestId = options.requestId;
     this.#consistency = options.consistency ?? "linearizable";
@@ -69,13 +69,13 @@ export class Requester {
       this.#position = 0;
       throw new ClientFailure("state-lost", message, { definite: true, status, next });
     }
-    this.#saw(reply.facts);
+    this.#recordPosition(reply.facts);
     return reply;
   }
 
   /** Sends a `GET` like `readCurrent`, and adds the query parameters for this client's `consistency` option. */
   async read(path: string, query: Query = {}, headers?: Headers): Promise<FinalReply> {
-    return await this.readCurrent(path, { ...query, ...this.#freshness() }, {}, headers);
+    return await this.readCurrent(path, { ...query, ...this.#consistencyQuery() }, {}, headers);
   }
 
   /** Sends a write request, with `content` as its JSON body. `parse` gets the body of a reply with status 200. */
@@ -86,11 +86,11 @@ export class Requester {
     key: string,
     parse: (body: Fields) => T,
     isWhole: (body: string) => boolean = () => true,
-  ): Promise<Outcome<T>> {
+  ): Promise<WriteOutcome<T>> {
     const what = this.request(method, path, content);
     const reply = await this.sender.send(what, { kind: "change", key, isWhole });
     const { facts } = reply;
-    this.#saw(facts);
+    this.#recordPosition(facts);
     return { ...changeResult(reply, key, parse), key, facts };
   }
 
@@ -107,7 +107,7 @@ export class Requester {
     return { method, path: `/api${path}`, headers, body };
   }
 
-  #freshness(): Query {
+  #consistencyQuery(): Query {
     switch (this.#consistency) {
       case "linearizable":
         return {};
@@ -118,7 +118,7 @@ export class Requester {
     }
   }
 
-  #saw({ position = 0 }: ReplyFacts): void {
+  #recordPosition({ position = 0 }: ReplyFacts): void {
     this.#position = Math.max(this.#position, position);
   }
 }
@@ -131,7 +131,7 @@ export function withQuery(path: string, query: Query): string {
   return parameters.size === 0 ? path : `${path}?${parameters}`;
 }
 
-function randomKey(): string {
+function randomIdempotencyKey(): string {
   let key = "";
   for (const byte of crypto.getRandomValues(new Uint8Array(16))) key += byte.toString(16).padStart(2, "0");
   return key;

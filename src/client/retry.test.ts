@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { backOffMs, mayHaveHappened, retryCause, waitBeforeRetryMs } from "./retry.ts";
 import type { AttemptOutcome } from "./transport.ts";
 
-function answered(status: number, retryAfterMs?: number): AttemptOutcome {
+function answeredOutcome(status: number, retryAfterMs?: number): AttemptOutcome {
   return {
     kind: "answered",
     status,
@@ -18,13 +18,13 @@ function answered(status: number, retryAfterMs?: number): AttemptOutcome {
   };
 }
 
-const lostUnsent: AttemptOutcome = {
+const lostBeforeSending: AttemptOutcome = {
   kind: "lost",
   definite: true,
   silent: false,
   cause: new Error("refused"),
 };
-const lostOnTheWay: AttemptOutcome = {
+const lostAfterSending: AttemptOutcome = {
   kind: "lost",
   definite: false,
   silent: false,
@@ -32,29 +32,29 @@ const lostOnTheWay: AttemptOutcome = {
 };
 
 test("a read, or a write with an idempotency key, is retried only after a lost connection, 408, 429, 502 to 504, or 520 to 524", () => {
-  for (const lost of [lostUnsent, lostOnTheWay]) assert.equal(retryCause(lost, true), "lost");
-  assert.equal(retryCause(answered(408), true), "lost");
-  assert.equal(retryCause(answered(503), true), "503");
-  for (const status of [502, 504, 520, 524]) assert.equal(retryCause(answered(status), true), "504");
-  assert.equal(retryCause(answered(429), true), "429");
+  for (const lost of [lostBeforeSending, lostAfterSending]) assert.equal(retryCause(lost, true), "lost");
+  assert.equal(retryCause(answeredOutcome(408), true), "lost");
+  assert.equal(retryCause(answeredOutcome(503), true), "503");
+  for (const status of [502, 504, 520, 524]) assert.equal(retryCause(answeredOutcome(status), true), "504");
+  assert.equal(retryCause(answeredOutcome(429), true), "429");
   for (const status of [200, 400, 401, 404, 409, 422, 500])
-    assert.equal(retryCause(answered(status), true), undefined);
+    assert.equal(retryCause(answeredOutcome(status), true), undefined);
 });
 
 test("a write without an idempotency key is retried only if the failed attempt certainly had no effect", () => {
   const outcomes = [
-    lostUnsent,
-    lostOnTheWay,
-    ...[200, 408, 409, 429, 500, 503, 504].map((status) => answered(status)),
+    lostBeforeSending,
+    lostAfterSending,
+    ...[200, 408, 409, 429, 500, 503, 504].map((status) => answeredOutcome(status)),
   ];
   for (const outcome of outcomes) {
     if (retryCause(outcome, false) !== undefined) assert.equal(mayHaveHappened(outcome), false);
   }
-  assert.equal(retryCause(lostUnsent, false), "lost");
-  assert.equal(retryCause(answered(408), false), "lost");
-  assert.equal(retryCause(answered(503), false), "503");
-  for (const status of [502, 504]) assert.equal(retryCause(answered(status), false), undefined);
-  assert.equal(retryCause(lostOnTheWay, false), undefined);
+  assert.equal(retryCause(lostBeforeSending, false), "lost");
+  assert.equal(retryCause(answeredOutcome(408), false), "lost");
+  assert.equal(retryCause(answeredOutcome(503), false), "503");
+  for (const status of [502, 504]) assert.equal(retryCause(answeredOutcome(status), false), undefined);
+  assert.equal(retryCause(lostAfterSending, false), undefined);
 });
 
 test("the delay before a retry never exceeds the back-off limit, unless Retry-After asks for a longer one", () => {
@@ -63,9 +63,9 @@ test("the delay before a retry never exceeds the back-off limit, unless Retry-Af
       fc.integer({ min: 1, max: 1_000 }),
       fc.double({ min: 0, max: 0.999, noNaN: true }),
       (attempts, jitter) => {
-        const wait = waitBeforeRetryMs(answered(503), attempts, () => jitter);
+        const wait = waitBeforeRetryMs(answeredOutcome(503), attempts, () => jitter);
         assert(wait > 0 && wait <= backOffMs.last);
-        assert(waitBeforeRetryMs(answered(503, 2_000), attempts, () => jitter) >= 2_000);
+        assert(waitBeforeRetryMs(answeredOutcome(503, 2_000), attempts, () => jitter) >= 2_000);
       },
     ),
   );

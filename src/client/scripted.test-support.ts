@@ -3,12 +3,12 @@
  */
 import type { TestContext } from "node:test";
 import { BazaarClient } from "./client.ts";
-import { type Answer, type Fault, type SeenRequest, startFakeHttp } from "./fake-http.test-support.ts";
+import { type FakeAnswer, type Fault, type SeenRequest, startFakeHttp } from "./fake-http.test-support.ts";
 import type { ClientOptions } from "./options.ts";
 
-export const ok = (data: unknown): Answer => ({ status: 200, body: { data } });
+export const okAnswer = (data: unknown): FakeAnswer => ({ status: 200, body: { data } });
 
-export const refusal = (status: number, reason: string, facts: object = {}): Answer => ({
+export const refusalAnswer = (status: number, reason: string, facts: object = {}): FakeAnswer => ({
   status,
   body: { error: { code: status, reason, message: reason, ...facts } },
 });
@@ -26,15 +26,15 @@ export interface ScriptedClient {
  */
 export async function startScriptedClient(
   t: TestContext,
-  steps: readonly (Answer | Fault)[],
+  steps: readonly (FakeAnswer | Fault)[],
   options: Partial<ClientOptions> = {},
 ): Promise<ScriptedClient> {
   const bodies: unknown[] = [];
-  const step = (): Answer | Fault | undefined => steps[service.requests.length - 1] ?? steps.at(-1);
+  const step = (): FakeAnswer | Fault | undefined => steps[service.requests.length - 1] ?? steps.at(-1);
   const service = await startFakeHttp(
     (_, body) => {
       bodies.push(body === "" ? undefined : JSON.parse(body));
-      return step() as Answer;
+      return step() as FakeAnswer;
     },
     () => {
       const next = step();

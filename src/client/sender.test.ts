@@ -5,14 +5,14 @@ import { type FakeHttp, type Fault, startFakeHttp } from "./fake-http.test-suppo
 import { Sender } from "./sender.ts";
 import type { Attempt } from "./transport.ts";
 
-const change: Attempt = { method: "POST", path: "/orders", headers: {}, body: "{}" };
-const keyless = { kind: "change", key: undefined } as const;
+const orderRequest: Attempt = { method: "POST", path: "/orders", headers: {}, body: "{}" };
+const writeWithoutKey = { kind: "change", key: undefined } as const;
 
 /**
  * Starts a sender and a fake server. The server injects one of `faults` into each request in turn, and answers later
  * requests with 200.
  */
-async function against(
+async function startSenderWithFaults(
   t: TestContext,
   faults: readonly Fault[],
   options: { readonly attemptTimeoutMs?: number; readonly deadlineMs?: number } = {},
@@ -34,25 +34,28 @@ async function against(
 }
 
 test("a write without an idempotency key is not resent after its connection breaks, and fails with outcome-unknown", async (t) => {
-  const { service, sender } = await against(t, [{ kind: "drop-after" }]);
-  await assert.rejects(sender.send(change, keyless), { code: "outcome-unknown", definite: false });
+  const { service, sender } = await startSenderWithFaults(t, [{ kind: "drop-after" }]);
+  await assert.rejects(sender.send(orderRequest, writeWithoutKey), {
+    code: "outcome-unknown",
+    definite: false,
+  });
   assert.equal(service.requests.length, 1);
 });
 
 test("a client option that is explicitly undefined gets its default value", async (t) => {
-  const { service } = await against(t, []);
+  const { service } = await startSenderWithFaults(t, []);
   const sender = new Sender({
     url: service.url,
     deadlineMs: undefined,
     attemptTimeoutMs: undefined,
   } as never);
   t.after(() => sender.close());
-  assert.equal((await sender.send(change, keyless)).answer.status, 200);
+  assert.equal((await sender.send(orderRequest, writeWithoutKey)).answer.status, 200);
 });
 
 test("a write without an idempotency key is retried after a 503, because it had no effect", async (t) => {
-  const { service, sender } = await against(t, [{ kind: "status", status: 503 }]);
-  assert.equal((await sender.send(change, keyless)).answer.status, 200);
+  const { service, sender } = await startSenderWithFaults(t, [{ kind: "status", status: 503 }]);
+  assert.equal((await sender.send(orderRequest, writeWithoutKey)).answer.status, 200);
   assert.deepEqual(
     service.requests.map(({ key }) => key),
     [undefined, undefined],
@@ -61,8 +64,8 @@ test("a write without an idempotency key is retried after a 503, because it had 
 
 test("after a 504, a write is retried with the idempotency key from that reply, even if a later connection breaks", async (t) => {
   const unknown = { kind: "status", status: 504, headers: { "idempotency-key": "bz-1" } } as const;
-  const { service, sender } = await against(t, [unknown, { kind: "drop-after" }]);
-  assert.equal((await sender.send(change, keyless)).answer.status, 200);
+  const { service, sender } = await startSenderWithFaults(t, [unknown, { kind: "drop-after" }]);
+  assert.equal((await sender.send(orderRequest, writeWithoutKey)).answer.status, 200);
   assert.deepEqual(
     service.requests.map(({ key }) => key),
     [undefined, "bz-1", "bz-1"],
@@ -71,21 +74,24 @@ test("after a 504, a write is retried with the idempotency key from that reply, 
 
 test("a write is retried after a 500 that carries an idempotency key, as some dialects send instead of 504", async (t) => {
   const unknown = { kind: "status", status: 500, headers: { "idempotency-key": "bz-1" } } as const;
-  const { service, sender } = await against(t, [unknown]);
-  assert.equal((await sender.send(change, keyless)).answer.status, 200);
+  const { service, sender } = await startSenderWithFaults(t, [unknown]);
+  assert.equal((await sender.send(orderRequest, writeWithoutKey)).answer.status, 200);
   assert.equal(service.requests.at(-1)?.key, "bz-1");
 });
 
 test("a 504 is returned to the caller without a retry if neither the request nor the reply has an idempotency key", async (t) => {
-  const { service, sender } = await against(t, [{ kind: "status", status: 504 }]);
-  assert.equal((await sender.send(change, keyless)).answer.status, 504);
+  const { service, sender } = await startSenderWithFaults(t, [{ kind: "status", status: 504 }]);
+  assert.equal((await sender.send(orderRequest, writeWithoutKey)).answer.status, 504);
   assert.equal(service.requests.length, 1);
 });
 
 test("a write without an idempotency key waits for its reply until the deadline, ignoring the attempt timeout", async (t) => {
-  const { service, sender } = await against(t, [{ kind: "hang" }], { attemptTimeoutMs: 10, deadlineMs: 200 });
+  const { service, sender } = await startSenderWithFaults(t, [{ kind: "hang" }], {
+    attemptTimeoutMs: 10,
+    deadlineMs: 200,
+  });
   const startedMs = performance.now();
-  await assert.rejects(sender.send(change, keyless), { code: "outcome-unknown" });
+  await assert.rejects(sender.send(orderRequest, writeWithoutKey), { code: "outcome-unknown" });
   assert(performance.now() - startedMs >= 190);
   assert.equal(service.requests.length, 1);
 });

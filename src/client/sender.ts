@@ -20,7 +20,7 @@ import type { Answered, Attempt, AttemptOutcome, Transport } from "./transport.t
 import type { ClientCounters, ReplyFacts } from "./types.ts";
 
 /** The maximum number of pending calls. Further calls fail at once with `overloaded`. */
-const pendingMax = 10_000;
+const pendingCallsMax = 10_000;
 
 /** The longest pause before a long-running call retries after an interruption. */
 const reconnectDelayMsMax = 2_000;
@@ -42,7 +42,7 @@ export interface FinalReply {
 export type Exchanged = FinalReply;
 
 /** The defaults documented in `ConnectionOptions`. */
-const defaults = {
+const defaultOptions = {
   connections: 64,
   deadlineMs: 30_000,
   attemptTimeoutMs: 2_000,
@@ -70,7 +70,7 @@ interface PendingCall {
 
 type CallState = Pick<PendingCall, "definite" | "key" | "signal">;
 
-const counterOf = {
+const counterByRetryCause = {
   lost: "retriesLost",
   "503": "retries503",
   "504": "retries504",
@@ -101,29 +101,29 @@ export class Sender {
   };
   readonly #options: Required<ConnectionOptions>;
   /** The path of the market's base URL, which is prepended to the path of every request. */
-  readonly #prefix: string;
+  readonly #pathPrefix: string;
   readonly #transport: Transport;
   /** Streams have their own transport, because each would occupy a pooled connection indefinitely. */
-  readonly #streams: Transport;
+  readonly #streamTransport: Transport;
   readonly #tokens: TokenCache | undefined;
   /** Callbacks that each wake one waiting call. */
-  readonly #waiting = new Set<() => void>();
+  readonly #wakeCallbacks = new Set<() => void>();
   #isClosed = false;
-  #pending = 0;
+  #pendingCalls = 0;
 
   /** If `tokens` is given, it supplies the `Authorization` header of each request. */
   constructor(given: ConnectionOptions, tokens?: TokenCache) {
     // A program in JavaScript may pass `undefined` for an option.
     const stated = Object.entries(given).filter(([, value]) => value !== undefined);
-    const options = { ...defaults, ...(Object.fromEntries(stated) as ConnectionOptions) };
+    const options = { ...defaultOptions, ...(Object.fromEntries(stated) as ConnectionOptions) };
     const { connections, clock } = options;
     const url = new URL(options.url);
     if (url.protocol !== "http:" && url.protocol !== "https:")
       throw new TypeError(`the URL must begin with http:// or https://: ${options.url}`);
     this.#options = options;
-    this.#prefix = url.pathname.replace(/\/$/, "");
+    this.#pathPrefix = url.pathname.replace(/\/$/, "");
     this.#transport = hasNodeModules ? new NodeTransport(url, connections, clock) : new FetchTransport(url);
-    this.#streams = new FetchTransport(url);
+    this.#streamTransport = new FetchTransport(url);
     this.#tokens = tokens;
   }
 
@@ -149,19 +149,19 @@ export class Sender {
       attempts: 0,
       silenceMs: attemptTimeoutMs + delayMs,
     };
-    this.#checkWanted(call);
-    if (this.#pending >= pendingMax) {
-      throw failure(
+    this.#throwIfClosedOrAborted(call);
+    if (this.#pendingCalls >= pendingCallsMax) {
+      throw createFailure(
         call,
         "overloaded",
-        `${pendingMax} calls are already pending; retry when some have finished`,
+        `${pendingCallsMax} calls are already pending; retry when some have finished`,
       );
     }
-    this.#pending++;
+    this.#pendingCalls++;
     try {
       return await this.#sendUntilAnswered(call);
     } finally {
-      this.#pending--;
+      this.#pendingCalls--;
     }
   }
 
@@ -193,7 +193,7 @@ export class Sender {
         const facts = { status, position, replayed, cache, ageMs, startNs, endNs, attempts };
         return { answer: outcome, first: call.definite, facts };
       }
-      this.#checkWanted(call);
+      this.#throwIfClosedOrAborted(call);
       if (cause === undefined)
         throw retriesEndedFailure(
           call,
@@ -208,7 +208,7 @@ export class Sender {
           `no answer in ${call.attempts} attempts over ${deadlineMs} ms`,
         );
       }
-      this.counters[counterOf[cause]]++;
+      this.counters[counterByRetryCause[cause]]++;
       if (!reads) this.counters.ordersResent++;
       await this.#wait(waitMs, call);
     }
@@ -217,7 +217,7 @@ export class Sender {
   /** Wait for the caller's function to return a token, at most until the call's deadline. */
   async #newToken(tokens: TokenCache, call: PendingCall): Promise<string> {
     const renewal = tokens.renew();
-    await this.#wait(this.#leftMs(call), call, renewal);
+    await this.#wait(this.#timeLeftMs(call), call, renewal);
     const { definite, key } = call;
     try {
       // If both promises are already settled, `race` takes the first in the list.
@@ -232,15 +232,15 @@ export class Sender {
     }
   }
 
-  #leftMs({ startNs, deadlineMs }: PendingCall): number {
+  #timeLeftMs({ startNs, deadlineMs }: PendingCall): number {
     return deadlineMs - (this.#options.clock() - startNs) / 1e6;
   }
 
   /** Make one attempt, and update the call with its outcome. */
   async #attempt(call: PendingCall, token: string | undefined): Promise<AttemptOutcome> {
-    this.#checkWanted(call);
+    this.#throwIfClosedOrAborted(call);
     const { what, key, signal } = call;
-    const leftMs = this.#leftMs(call);
+    const leftMs = this.#timeLeftMs(call);
     // A request that cannot be retried waits for its reply until the deadline, because the service may merely be slow,
     // as during a leader election.
     const silenceMs = call.reads || key !== undefined ? call.silenceMs : leftMs;
@@ -251,8 +251,8 @@ export class Sender {
     if (token !== undefined) headers.authorization = `Bearer ${token}`;
     this.counters.requests++;
     call.attempts++;
-    const path = this.#prefix + what.path;
-    const transport = what.streamUntil === undefined ? this.#transport : this.#streams;
+    const path = this.#pathPrefix + what.path;
+    const transport = what.streamUntil === undefined ? this.#transport : this.#streamTransport;
     const sent = transport.send({ ...what, path, headers }, timeouts);
     if (signal !== undefined) await this.#wait(wholeMs, call, sent);
     const outcome = wholeOutcome(await sent, call.effect);
@@ -279,7 +279,7 @@ export class Sender {
 
   /** Throws if the client is closed or `signal` is aborted. */
   checkOpen(signal: AbortSignal | undefined): void {
-    this.#checkWanted({ definite: true, key: undefined, signal });
+    this.#throwIfClosedOrAborted({ definite: true, key: undefined, signal });
   }
 
   /** Wait for `ms`, or until `sooner` is settled. Throws as soon as the client is closed or the call is aborted. */
@@ -287,33 +287,33 @@ export class Sender {
     await new Promise<void>((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);
-        this.#waiting.delete(wake);
+        this.#wakeCallbacks.delete(wake);
         call.signal?.removeEventListener("abort", wake);
         resolve();
       };
       const timer = setTimeout(wake, this.#isClosed || call.signal?.aborted ? 0 : ms);
-      this.#waiting.add(wake);
+      this.#wakeCallbacks.add(wake);
       call.signal?.addEventListener("abort", wake);
       sooner?.then(wake, wake);
     });
-    this.#checkWanted(call);
+    this.#throwIfClosedOrAborted(call);
   }
 
-  #checkWanted(call: CallState): void {
+  #throwIfClosedOrAborted(call: CallState): void {
     call.signal?.throwIfAborted();
-    if (this.#isClosed) throw failure(call, "closed", "the client was closed");
+    if (this.#isClosed) throw createFailure(call, "closed", "the client was closed");
   }
 
   /** Close all connections. Pending calls fail with `closed`. */
   close(): void {
     this.#isClosed = true;
-    for (const wake of this.#waiting) wake();
+    for (const wake of this.#wakeCallbacks) wake();
     this.#transport.close();
-    this.#streams.close();
+    this.#streamTransport.close();
   }
 }
 
-function failure(
+function createFailure(
   { definite, key }: CallState,
   code: ClientFailureCode,
   message: string,
@@ -331,5 +331,5 @@ function retriesEndedFailure(call: PendingCall, outcome: AttemptOutcome, why: st
   const { what, definite } = call;
   const last = outcome.kind === "lost" ? outcome.cause.message : `status ${outcome.status}`;
   const message = `${what.method} ${what.path}: ${why}; last attempt: ${last}`;
-  return failure(call, definite ? "unreachable" : "outcome-unknown", message, outcome);
+  return createFailure(call, definite ? "unreachable" : "outcome-unknown", message, outcome);
 }

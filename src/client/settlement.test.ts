@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Answer, Fault } from "./fake-http.test-support.ts";
+import type { FakeAnswer, Fault } from "./fake-http.test-support.ts";
 import type { Payment } from "./sale-types.ts";
-import { ok, refusal, startScriptedClient } from "./scripted.test-support.ts";
+import { okAnswer, refusalAnswer, startScriptedClient } from "./scripted.test-support.ts";
 
 const payment: Payment = { reference: "pay-1", totalMinor: 900, version: 2 };
 const order = { number: 7, type: "buy", status: "filled", lines: [], totalMinor: 900, currency: "EUR" };
 
 test("settlePayment sends the payment's amount and hold version, retries after a 503, and returns the order", async (t) => {
   const { client, requests, bodies } = await startScriptedClient(t, [
-    refusal(503, "hold-unloaded"),
-    ok({ ...order, reference: "pay-1" }),
+    refusalAnswer(503, "hold-unloaded"),
+    okAnswer({ ...order, reference: "pay-1" }),
   ]);
   assert.partialDeepStrictEqual(await client.settlePayment("h", payment, "k"), {
     outcome: "ordered",
@@ -21,8 +21,8 @@ test("settlePayment sends the payment's amount and hold version, retries after a
 });
 
 test("settlePayment accepts `{ ...hold, reference }` or `version: hold.version` without a type cast", async (t) => {
-  const held = ok({ ...order, id: "h", status: "active", version: 2, at: "", expiresAt: "" });
-  const { client, bodies } = await startScriptedClient(t, [held, ok({ ...order, reference: "pay-1" })]);
+  const held = okAnswer({ ...order, id: "h", status: "active", version: 2, at: "", expiresAt: "" });
+  const { client, bodies } = await startScriptedClient(t, [held, okAnswer({ ...order, reference: "pay-1" })]);
   const result = await client.hold({ name: "Tea", quantity: 1 });
   assert(result.kind === "held");
   const { hold } = result;
@@ -34,14 +34,14 @@ test("settlePayment accepts `{ ...hold, reference }` or `version: hold.version` 
 });
 
 test("settlePayment recognises its own order even if the service has normalised the payment reference to Unicode NFC", async (t) => {
-  const { client } = await startScriptedClient(t, [ok({ ...order, reference: "caf\u00e9" })]);
+  const { client } = await startScriptedClient(t, [okAnswer({ ...order, reference: "caf\u00e9" })]);
   assert.equal((await client.settlePayment("h", { ...payment, reference: "cafe\u0301" })).outcome, "ordered");
 });
 
 test("settlePayment reports a refund when the service refuses with hold-changed or refund-due", async (t) => {
-  const causes: Readonly<Record<string, Answer>> = {
-    "hold-changed": refusal(409, "hold-changed", { version: 3 }),
-    "insufficient-stock": refusal(409, "refund-due", { cause: "insufficient-stock" }),
+  const causes: Readonly<Record<string, FakeAnswer>> = {
+    "hold-changed": refusalAnswer(409, "hold-changed", { version: 3 }),
+    "insufficient-stock": refusalAnswer(409, "refund-due", { cause: "insufficient-stock" }),
   };
   const { client } = await startScriptedClient(t, Object.values(causes));
   for (const cause of Object.keys(causes))
@@ -49,9 +49,13 @@ test("settlePayment reports a refund when the service refuses with hold-changed 
 });
 
 test("if the hold became an order with another reference, settlePayment reports a refund only if another payment settled that hold", async (t) => {
-  const other = ok({ ...order, reference: "pay-0" });
+  const other = okAnswer({ ...order, reference: "pay-0" });
   const hold = { ...order, id: "h", status: "confirmed", at: "", expiresAt: "" };
-  const lookups = [ok({ ...hold, settled: true }), ok(hold), refusal(404, "hold-not-found")];
+  const lookups = [
+    okAnswer({ ...hold, settled: true }),
+    okAnswer(hold),
+    refusalAnswer(404, "hold-not-found"),
+  ];
   const { client } = await startScriptedClient(
     t,
     lookups.flatMap((lookup) => [other, lookup]),
@@ -62,18 +66,18 @@ test("if the hold became an order with another reference, settlePayment reports 
 });
 
 test("`settlePayment` throws on a reply that means neither an order nor a refund", async (t) => {
-  const cases: readonly (readonly [Answer, string])[] = [
-    [ok(order), "undecided"],
-    [refusal(404, "hold-not-found"), "undecided"],
-    [refusal(409, "too-many-payments"), "undecided"],
-    [refusal(409, "shipped-before-restore", { order: 7 }), "undecided"],
-    [refusal(409, "hold-expired"), "undecided"],
-    [refusal(400, "invalid-request"), "undecided"],
-    [refusal(422, "idempotency-key-reused"), "undecided"],
-    [refusal(422, "idempotency-key-expired"), "outcome-unknown"],
-    [refusal(404, "not-found"), "bad-reply"],
-    [refusal(403, "forbidden"), "not-authorised"],
-    [refusal(500, "refund-due"), "bad-reply"],
+  const cases: readonly (readonly [FakeAnswer, string])[] = [
+    [okAnswer(order), "undecided"],
+    [refusalAnswer(404, "hold-not-found"), "undecided"],
+    [refusalAnswer(409, "too-many-payments"), "undecided"],
+    [refusalAnswer(409, "shipped-before-restore", { order: 7 }), "undecided"],
+    [refusalAnswer(409, "hold-expired"), "undecided"],
+    [refusalAnswer(400, "invalid-request"), "undecided"],
+    [refusalAnswer(422, "idempotency-key-reused"), "undecided"],
+    [refusalAnswer(422, "idempotency-key-expired"), "outcome-unknown"],
+    [refusalAnswer(404, "not-found"), "bad-reply"],
+    [refusalAnswer(403, "forbidden"), "not-authorised"],
+    [refusalAnswer(500, "refund-due"), "bad-reply"],
     [{ status: 409, body: "<h1>refund-due</h1>" }, "bad-reply"],
   ];
   const { client } = await startScriptedClient(
@@ -85,9 +89,9 @@ test("`settlePayment` throws on a reply that means neither an order nor a refund
 });
 
 test("settlePayment throws during an outage instead of reporting a refund", async (t) => {
-  const outages: readonly (Answer | Fault)[] = [
-    refusal(503, "unavailable"),
-    refusal(504, "timeout"),
+  const outages: readonly (FakeAnswer | Fault)[] = [
+    refusalAnswer(503, "unavailable"),
+    refusalAnswer(504, "timeout"),
     { kind: "drop-after" },
   ];
   for (const outage of outages) {
@@ -97,7 +101,7 @@ test("settlePayment throws during an outage instead of reporting a refund", asyn
 });
 
 test("settlePayment throws a TypeError and sends nothing if the payment lacks its reference, amount or version", async (t) => {
-  const { client, requests } = await startScriptedClient(t, [ok(order)]);
+  const { client, requests } = await startScriptedClient(t, [okAnswer(order)]);
   for (const name of Object.keys(payment))
     for (const value of [undefined, "", Number.NaN])
       await assert.rejects(client.settlePayment("h", { ...payment, [name]: value }), {

@@ -11,7 +11,7 @@ import type { PaymentOfHold, Settlement } from "./sale-types.ts";
  * Builds the request body that confirms a hold for this payment. Throws if a required field is missing, because the
  * service would then skip that field's check, and a retry could have a different outcome.
  */
-function confirmationOf({
+function buildConfirmation({
   reference,
   totalMinor,
   version,
@@ -38,7 +38,13 @@ export async function settlePayment(
   payment: PaymentOfHold,
   key: string,
 ): Promise<Settlement> {
-  const result = await api.change("POST", `${holdPath}/confirm`, confirmationOf(payment), key, reply.placed);
+  const result = await api.change(
+    "POST",
+    `${holdPath}/confirm`,
+    buildConfirmation(payment),
+    key,
+    reply.placed,
+  );
   const undecided = (why: string): ClientFailure =>
     new ClientFailure(
       "undecided",

@@ -9,7 +9,7 @@ export interface BuyerTokenOptions {
   readonly expiresIn?: number;
 }
 
-const secondsMax = 86_400;
+const tokenLifetimeSecondsMax = 86_400;
 const customerCharactersMax = 128;
 
 /** Signs the token locally, without a request. Rejects with a `TypeError` if an option is not as described. */
@@ -34,8 +34,10 @@ export async function signBuyerToken({
     throw new TypeError(
       `customer must be a string of 1 to ${customerCharactersMax} characters in Unicode's form NFC.`,
     );
-  if (!Number.isInteger(expiresIn) || expiresIn < 1 || expiresIn > secondsMax)
-    throw new TypeError(`expiresIn must be an integer number of seconds from 1 to ${secondsMax}.`);
+  if (!Number.isInteger(expiresIn) || expiresIn < 1 || expiresIn > tokenLifetimeSecondsMax)
+    throw new TypeError(
+      `expiresIn must be an integer number of seconds from 1 to ${tokenLifetimeSecondsMax}.`,
+    );
   return await signJwt(secret, keyId, { sub: customer, exp: Math.floor(Date.now() / 1_000) + expiresIn });
 }
 

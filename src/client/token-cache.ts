@@ -6,14 +6,14 @@
 const renewAheadMs = 10_000;
 
 export class TokenCache {
-  readonly #obtain: () => string | Promise<string>;
+  readonly #fetchToken: () => string | Promise<string>;
   #token: string | undefined;
   /** When the token must be renewed, in Unix milliseconds. */
   #renewAtMs = Infinity;
   #renewal: Promise<string> | undefined;
 
   constructor(obtain: () => string | Promise<string>) {
-    this.#obtain = obtain;
+    this.#fetchToken = obtain;
   }
 
   /** The cached token, or `undefined` if a new token is needed. */
@@ -23,8 +23,8 @@ export class TokenCache {
 
   /** Gets a new token from the client's `token` function. Concurrent calls share one renewal. */
   renew(): Promise<string> {
-    this.#renewal ??= this.#obtainChecked().then((token) => {
-      const renewAtMs = expiryMs(token) - renewAheadMs;
+    this.#renewal ??= this.#fetchValidToken().then((token) => {
+      const renewAtMs = tokenExpiryMs(token) - renewAheadMs;
       this.#token = token;
       // If a new token seems to have expired, this device's clock may be wrong. The token is then used until the
       // service refuses it.
@@ -47,15 +47,15 @@ export class TokenCache {
     if (this.#token === token) this.#token = undefined;
   }
 
-  async #obtainChecked(): Promise<string> {
-    const token: unknown = await this.#obtain();
+  async #fetchValidToken(): Promise<string> {
+    const token: unknown = await this.#fetchToken();
     if (typeof token === "string" && /^[!-~]+$/.test(token.trim())) return token.trim();
     throw new TypeError("the function must return a token: a non-empty string without spaces");
   }
 }
 
 /** The `exp` of a JWT in Unix milliseconds; `NaN` for any other token. */
-function expiryMs(token: string): number {
+function tokenExpiryMs(token: string): number {
   const [, claims = ""] = token.split(".");
   try {
     const { exp } = JSON.parse(atob(claims.replaceAll("-", "+").replaceAll("_", "/"))) as { exp?: unknown };

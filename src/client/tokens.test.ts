@@ -7,7 +7,7 @@ import type { Fault } from "./fake-http.test-support.ts";
 import { signBuyerToken } from "./sign-buyer-token.ts";
 
 const secret = "bzk_17_a-b_c";
-const invalid: Fault = { kind: "status", status: 401, reason: "invalid-token" };
+const invalidTokenFault: Fault = { kind: "status", status: 401, reason: "invalid-token" };
 
 test("signBuyerToken makes a JWT that names the API key and the customer, and is signed with the key's secret", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 5_000 });
@@ -61,7 +61,7 @@ test("on a device whose clock is ahead, so that tokens seem expired, the client 
 
 test("after a 401, a call renews its token once and retries with the same idempotency key", async (t) => {
   let count = 0;
-  const faults = [invalid, undefined, invalid, invalid];
+  const faults = [invalidTokenFault, undefined, invalidTokenFault, invalidTokenFault];
   const { client, service } = await startClientAndService(
     t,
     { fault: () => faults.shift() },
@@ -81,7 +81,7 @@ test("if token renewal fails after an attempt whose reply was lost, the order's 
   token.mock.mockImplementationOnce(() => {
     throw cause;
   }, 1);
-  const faults: Fault[] = [{ kind: "drop-after" }, invalid];
+  const faults: Fault[] = [{ kind: "drop-after" }, invalidTokenFault];
   const { client } = await startClientAndService(t, { fault: () => faults.shift() }, { token });
   await assert.rejects(client.order(sampleOrder, "a"), {
     code: "not-authorised",

@@ -10,8 +10,13 @@ import { FetchTransport } from "./fetch-transport.ts";
 import { NodeTransport } from "./node-transport.ts";
 import type { Attempt, Transport } from "./transport.ts";
 
-const change: Attempt = { method: "POST", path: "/a?b=c", headers: { "idempotency-key": "k" }, body: "Käse" };
-const patient = { silenceMs: 60_000, wholeMs: 60_000 };
+const postRequest: Attempt = {
+  method: "POST",
+  path: "/a?b=c",
+  headers: { "idempotency-key": "k" },
+  body: "Käse",
+};
+const longTimeouts = { silenceMs: 60_000, wholeMs: 60_000 };
 
 const transports: Readonly<Record<string, (url: URL) => Transport>> = {
   node: (url) => new NodeTransport(url, 2, monotonicNs),
@@ -38,7 +43,7 @@ for (const [name, create] of Object.entries(transports)) {
         response.end([method, url, headers["idempotency-key"], headers["content-length"], body].join(" ")),
       );
     });
-    assert.partialDeepStrictEqual(await transport.send(change, patient), {
+    assert.partialDeepStrictEqual(await transport.send(postRequest, longTimeouts), {
       status: 429,
       body: "POST /a?b=c k 5 Käse",
       retryAfterMs: 2_000,
@@ -52,7 +57,7 @@ for (const [name, create] of Object.entries(transports)) {
     const transport = await against(t, ({ url }, response) =>
       response.writeHead(url === "/b" ? 200 : 302, { location: "/b" }).end(),
     );
-    assert.partialDeepStrictEqual(await transport.send(change, patient), { status: 302 });
+    assert.partialDeepStrictEqual(await transport.send(postRequest, longTimeouts), { status: 302 });
   });
 
   test(`the ${name} transport reports a reply that breaks off as lost, and its request as possibly executed`, async (t) => {
@@ -60,19 +65,22 @@ for (const [name, create] of Object.entries(transports)) {
       response.write("{", () => request.socket.destroy()),
     );
     const expected = { kind: "lost", definite: false, silent: false };
-    assert.partialDeepStrictEqual(await transport.send(change, patient), expected);
+    assert.partialDeepStrictEqual(await transport.send(postRequest, longTimeouts), expected);
   });
 
   test(`the ${name} transport ends an attempt at the idle timeout or at the deadline, even in the middle of a reply`, async (t) => {
     const transport = await against(t, (_, response) => response.write("{"));
     for (const limit of ["silenceMs", "wholeMs"]) {
-      const outcome = await transport.send(change, { ...patient, [limit]: 100 });
+      const outcome = await transport.send(postRequest, { ...longTimeouts, [limit]: 100 });
       assert.partialDeepStrictEqual(outcome, { kind: "lost", silent: limit === "silenceMs" });
     }
   });
 
   test(`closing the ${name} transport ends a pending request`, { timeout: 30_000 }, async (t) => {
     const transport: Transport = await against(t, () => transport.close());
-    assert.partialDeepStrictEqual(await transport.send(change, patient), { kind: "lost", definite: false });
+    assert.partialDeepStrictEqual(await transport.send(postRequest, longTimeouts), {
+      kind: "lost",
+      definite: false,
+    });
   });
 }

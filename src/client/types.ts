@@ -141,16 +141,16 @@ export type WaitingListEntry = Api["WaitingListEntry"];
 export type ItemName = string | number | { readonly sku: string };
 
 /** One line of an order. The item is identified by its name, id or sku. */
-export type LineWish = AnyOf<Api["LineToBuy"] | Api["LineToSell"]> & { readonly quantity: number };
+export type LineWish = MergedVariants<Api["LineToBuy"] | Api["LineToSell"]> & { readonly quantity: number };
 
 /** An order to be placed: of one item, identified by name or sku, or with several lines. */
-export type OrderWish = Wish<Api["NewOrder"], LineWish>;
+export type OrderWish = OrderRequestBody<Api["NewOrder"], LineWish>;
 
 /**
  * A request to reserve units. `expiresIn` is the hold's duration in seconds: by default 600, or the market's maximum if
  * that is less.
  */
-export type HoldWish = Wish<Api["NewHold"], Omit<LineWish, "minPriceMinor">>;
+export type HoldWish = OrderRequestBody<Api["NewHold"], Omit<LineWish, "minPriceMinor">>;
 
 /** To buy items that are in a sale, a request needs the `ticket` with which the sale's queue admitted this customer. */
 interface WithTicket {
@@ -158,7 +158,7 @@ interface WithTicket {
 }
 
 /** Merges the variants of a request body into one type whose fields are all optional. */
-type AnyOf<Forms> = {
+type MergedVariants<Forms> = {
   readonly [Name in Forms extends unknown ? keyof Forms : never]?: Forms extends unknown
     ? Required<Forms>[Name & keyof Forms]
     : never;
@@ -168,7 +168,7 @@ type AnyOf<Forms> = {
  * The body of a request for an order or hold: one item with its quantity, or several lines. It is looser than the API's
  * schema, so only the service checks that a price limit fits the order's `type`.
  */
-type Wish<Forms, Line> = Omit<AnyOf<Forms>, "lines" | "ticket"> &
+type OrderRequestBody<Forms, Line> = Omit<MergedVariants<Forms>, "lines" | "ticket"> &
   WithTicket &
   (
     | (({ readonly name: string } | { readonly sku: string }) & { readonly quantity: number })
@@ -645,9 +645,9 @@ export interface ClientCounters {
   ordersResent: number;
 }
 
-type OfOrder<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: number };
+type WithOrderNumber<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: number };
 
-type Reversal = OfOrder<{ readonly refundId: number; readonly refundMinor: number }>;
+type Reversal = WithOrderNumber<{ readonly refundId: number; readonly refundMinor: number }>;
 
 /**
  * A change to an order that was reapplied when the market was restored from a backup. The shop has already paid or
@@ -660,24 +660,27 @@ interface CarriedChange {
   /** The order's number. */
   readonly number: number;
   readonly order?: Order;
-  readonly returned?: OfOrder<OrderReturn>;
-  readonly refund?: OfOrder<Api["OrderRefund"]>;
+  readonly returned?: WithOrderNumber<OrderReturn>;
+  readonly refund?: WithOrderNumber<Api["OrderRefund"]>;
   readonly reversal?: Reversal;
-  readonly fulfillment?: OfOrder<Partial<Api["Fulfillment"]>>;
+  readonly fulfillment?: WithOrderNumber<Partial<Api["Fulfillment"]>>;
 }
 
 /** The events in the change feed that concern an existing order, other than its returns and its cancellation. */
 export type OrderEvent =
-  | { readonly kind: "order-fulfilled"; readonly fulfillment: OfOrder<Api["Fulfillment"]> }
-  | { readonly kind: "fulfillment-cancelled"; readonly fulfillment: OfOrder<Pick<Api["Fulfillment"], "id">> }
+  | { readonly kind: "order-fulfilled"; readonly fulfillment: WithOrderNumber<Api["Fulfillment"]> }
+  | {
+      readonly kind: "fulfillment-cancelled";
+      readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id">>;
+    }
   | {
       readonly kind: "tracking-changed";
-      readonly fulfillment: OfOrder<Pick<Api["Fulfillment"], "id" | "tracking">>;
+      readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id" | "tracking">>;
     }
-  | { readonly kind: "order-refunded"; readonly refund: OfOrder<Api["OrderRefund"]> }
+  | { readonly kind: "order-refunded"; readonly refund: WithOrderNumber<Api["OrderRefund"]> }
   | { readonly kind: "refund-reversed"; readonly reversal: Reversal }
   /** `metadata` is the order's complete metadata after the change. */
   | {
       readonly kind: "order-changed";
-      readonly changed: OfOrder<{ readonly metadata: Readonly<Record<string, string>> }>;
+      readonly changed: WithOrderNumber<{ readonly metadata: Readonly<Record<string, string>> }>;
     };

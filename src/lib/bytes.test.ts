@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { ByteReader, ByteWriter, DecodeError } from "./bytes.ts";
 import { anyCharacter } from "./characters.test-support.ts";
 
-const item = fc.oneof(
+const arbitraryTypedValue = fc.oneof(
   fc.record({ kind: fc.constant("u8"), value: fc.nat(255) }),
   fc.record({ kind: fc.constant("u32"), value: fc.nat(0xffff_ffff) }),
   fc.record({ kind: fc.constant("varint"), value: fc.oneof(fc.nat(300), fc.maxSafeNat()) }),
@@ -12,9 +12,9 @@ const item = fc.oneof(
   fc.record({ kind: fc.constant("string"), value: fc.string({ maxLength: 60, size: "max" }) }),
   fc.record({ kind: fc.constant("bytes"), value: fc.uint8Array({ maxLength: 200 }) }),
 );
-type Item = typeof item extends fc.Arbitrary<infer T> ? T : never;
+type TypedValue = typeof arbitraryTypedValue extends fc.Arbitrary<infer T> ? T : never;
 
-function write(writer: ByteWriter, { kind, value }: Item): void {
+function writeTypedValue(writer: ByteWriter, { kind, value }: TypedValue): void {
   if (typeof value === "string") writer.string(value);
   else if (typeof value !== "number") writer.bytes(value);
   else if (kind === "u8") writer.u8(value);
@@ -22,7 +22,7 @@ function write(writer: ByteWriter, { kind, value }: Item): void {
   else writer.varint(value);
 }
 
-function read(reader: ByteReader, { kind }: Item): string | number | Uint8Array {
+function readTypedValue(reader: ByteReader, { kind }: TypedValue): string | number | Uint8Array {
   switch (kind) {
     case "u8":
       return reader.u8();
@@ -40,12 +40,12 @@ function read(reader: ByteReader, { kind }: Item): string | number | Uint8Array 
 test("ByteReader reads back every value that a ByteWriter wrote, even after the writer has grown and been reset", () => {
   const writer = new ByteWriter(4);
   fc.assert(
-    fc.property(fc.array(item), (items) => {
+    fc.property(fc.array(arbitraryTypedValue), (items) => {
       writer.reset();
-      for (const each of items) write(writer, each);
+      for (const each of items) writeTypedValue(writer, each);
       assert.deepEqual(writer.copy(), writer.peek());
       const reader = new ByteReader(writer.copy());
-      for (const each of items) assert.deepEqual(read(reader, each), each.value);
+      for (const each of items) assert.deepEqual(readTypedValue(reader, each), each.value);
       reader.end();
     }),
   );
@@ -53,12 +53,12 @@ test("ByteReader reads back every value that a ByteWriter wrote, even after the 
 
 test("ByteReader throws DecodeError on truncated input instead of reading past the end", () => {
   fc.assert(
-    fc.property(item, (each) => {
+    fc.property(arbitraryTypedValue, (each) => {
       const writer = new ByteWriter();
-      write(writer, each);
+      writeTypedValue(writer, each);
       const bytes = writer.finish();
       for (let end = 0; end < bytes.length; end++) {
-        assert.throws(() => read(new ByteReader(bytes, 0, end), each), DecodeError);
+        assert.throws(() => readTypedValue(new ByteReader(bytes, 0, end), each), DecodeError);
       }
     }),
   );
@@ -109,7 +109,7 @@ test("a ByteWriter can append any byte range of another ByteWriter", () => {
       const [source, target] = [new ByteWriter(1), new ByteWriter(1)];
       source.raw(bytes);
       target.u8(7);
-      target.part(source, from, to);
+      target.appendRange(source, from, to);
       assert.deepEqual([...target.peek()], [7, ...bytes.subarray(from, to)]);
     }),
   );

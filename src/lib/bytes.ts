@@ -10,21 +10,21 @@ import type { Hash128 } from "./hash128.ts";
 import { hash128 } from "./hash128.ts";
 
 /** Strings up to this length are decoded by hand. For longer ones, `TextDecoder` is faster. */
-const shortTextBytes = 48;
+const shortTextBytesMax = 48;
 /**
  * Scratch arrays for `decodeShortAscii`, one per string length. V8 is fast at spreading a whole array of small integers
  * into arguments.
  */
-const characterCodes = Array.from({ length: shortTextBytes + 1 }, (_, length) =>
+const charCodeBuffersByLength = Array.from({ length: shortTextBytesMax + 1 }, (_, length) =>
   Array.from({ length }, () => 0),
 );
 
 /**
- * Decodes up to `shortTextBytes` bytes as ASCII, or returns `undefined` if they are not ASCII. The string is created in
+ * Decodes up to `shortTextBytesMax` bytes as ASCII, or returns `undefined` if they are not ASCII. The string is created in
  * one call, because in V8 a string built character by character takes ten times the memory until it is first searched.
  */
 function decodeShortAscii(bytes: Uint8Array, start: number, length: number): string | undefined {
-  const codes = characterCodes[length] as number[];
+  const codes = charCodeBuffersByLength[length] as number[];
   for (let i = 0; i < length; i++) {
     const byte = bytes[start + i] as number;
     if (byte >= 0x80) return undefined;
@@ -54,11 +54,11 @@ const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 export class ByteWriter {
   #bytes: Uint8Array;
   #view: DataView;
-  #initial: number;
+  #initialBytes: number;
   #length = 0;
 
   constructor(initialBytes = 1_024) {
-    this.#initial = initialBytes;
+    this.#initialBytes = initialBytes;
     this.#bytes = new Uint8Array(initialBytes);
     this.#view = new DataView(this.#bytes.buffer);
   }
@@ -93,10 +93,10 @@ export class ByteWriter {
   varint(value: number): void {
     // Fast path for one-byte values, the common case. It keeps this method small enough for V8 to inline.
     if (value < 0x80 && this.#length < this.#bytes.length) this.#bytes[this.#length++] = value;
-    else this.#longVarint(value);
+    else this.#writeLongVarint(value);
   }
 
-  #longVarint(value: number): void {
+  #writeLongVarint(value: number): void {
     this.#reserve(8);
     const bytes = this.#bytes;
     let at = this.#length;
@@ -130,7 +130,7 @@ export class ByteWriter {
   }
 
   /** Appends the bytes of another writer from the offset `from` up to `to`, without a length prefix. */
-  part(other: ByteWriter, from: number, to: number): void {
+  appendRange(other: ByteWriter, from: number, to: number): void {
     const source = other.#bytes;
     if (to - from > bytewiseCopyBytesMax) return this.raw(source.subarray(from, to));
     this.#reserve(to - from);
@@ -175,7 +175,7 @@ export class ByteWriter {
   /** Returns the written bytes, which the caller may keep. The writer continues with a new, empty buffer. */
   finish(): Uint8Array {
     const written = this.#bytes.subarray(0, this.#length);
-    this.#bytes = new Uint8Array(this.#initial);
+    this.#bytes = new Uint8Array(this.#initialBytes);
     this.#view = new DataView(this.#bytes.buffer);
     this.#length = 0;
     return written;
@@ -225,7 +225,7 @@ export class ByteReader {
     return this.#end - this.#offset;
   }
 
-  #need(bytes: number): void {
+  #requireBytes(bytes: number): void {
     if (this.#offset + bytes > this.#end) {
       throw new DecodeError(
         `expected ${bytes} bytes at offset ${this.#offset}, but only ${this.remaining} are left`,
@@ -243,12 +243,12 @@ export class ByteReader {
   }
 
   u8(): number {
-    this.#need(1);
+    this.#requireBytes(1);
     return this.#bytes[this.#offset++] as number;
   }
 
   u32(): number {
-    this.#need(4);
+    this.#requireBytes(4);
     const at = this.#offset;
     this.#offset += 4;
     const b = this.#bytes;
@@ -271,10 +271,10 @@ export class ByteReader {
       this.#offset = at;
       return value;
     }
-    return this.#longVarint();
+    return this.#readLongVarint();
   }
 
-  #longVarint(): number {
+  #readLongVarint(): number {
     let value = 0;
     let scale = 1;
     for (let i = 0; i < 8; i++) {
@@ -291,7 +291,7 @@ export class ByteReader {
 
   /** A view of the next `length` bytes, not a copy. */
   raw(length: number): Uint8Array {
-    this.#need(length);
+    this.#requireBytes(length);
     const start = this.#offset;
     this.#offset += length;
     return this.#bytes.subarray(start, start + length);
@@ -303,10 +303,10 @@ export class ByteReader {
 
   string(): string {
     const length = this.varint();
-    this.#need(length);
+    this.#requireBytes(length);
     const start = this.#offset;
     this.#offset += length;
-    if (length <= shortTextBytes) {
+    if (length <= shortTextBytesMax) {
       const text = decodeShortAscii(this.#bytes, start, length);
       if (text !== undefined) return text;
     }

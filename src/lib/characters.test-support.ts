@@ -4,17 +4,20 @@
  */
 import fc from "fast-check";
 
-const surrogatesFrom = 0xd800;
+const firstSurrogateCode = 0xd800;
 const surrogateCount = 0x800;
 const characterCount = 0x110000 - surrogateCount;
 
-function indexOf(text: unknown): number {
+function characterToIndex(text: unknown): number {
   const code = typeof text === "string" ? text.codePointAt(0) : undefined;
   if (code === undefined || text !== String.fromCodePoint(code)) throw new Error("not one character");
-  return code < surrogatesFrom ? code : code - surrogateCount;
+  return code < firstSurrogateCode ? code : code - surrogateCount;
 }
 
 /** Any Unicode character except surrogates, as one or two code units. For `fc.string({ unit })`. */
 export const anyCharacter: fc.Arbitrary<string> = fc
   .nat({ max: characterCount - 1 })
-  .map((index) => String.fromCodePoint(index < surrogatesFrom ? index : index + surrogateCount), indexOf);
+  .map(
+    (index) => String.fromCodePoint(index < firstSurrogateCode ? index : index + surrogateCount),
+    characterToIndex,
+  );

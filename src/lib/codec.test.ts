@@ -17,7 +17,7 @@ import {
   varint,
 } from "./codec.ts";
 
-const parcel = record("a parcel", {
+const parcelCodec = record("a parcel", {
   grams: integer(1, 500, "a weight"),
   size: either(1, "small", "large"),
   balance: signed(2),
@@ -25,11 +25,13 @@ const parcel = record("a parcel", {
   tip: optional(8, signed(16)),
 });
 
-const wide = record("a label", { row: optional(1, varint()), shelf: optional(512, varint()) });
-const insured = extendedRecord(parcel, 2, { worth: optional(1, varint()) });
+const twoFlagBytesCodec = record("a label", { row: optional(1, varint()), shelf: optional(512, varint()) });
+const insuredParcelCodec = extendedRecord(parcelCodec, 2, { worth: optional(1, varint()) });
 
-const sent = extendedMember(member("kind", "sent", 7, { parcel }), 8, { note: optional(1, string) });
-const event = union("an event", ({ kind }) => kind, [sent, member("kind", "lost", 9, {})]);
+const sentEventMember = extendedMember(member("kind", "sent", 7, { parcel: parcelCodec }), 8, {
+  note: optional(1, string),
+});
+const eventCodec = union("an event", ({ kind }) => kind, [sentEventMember, member("kind", "lost", 9, {})]);
 
 function encode<T>(codec: Codec<T>, value: T): number[] {
   const writer = new ByteWriter();
@@ -38,30 +40,35 @@ function encode<T>(codec: Codec<T>, value: T): number[] {
 }
 
 for (const [what, codec, value, bytes] of [
-  ["a record without its optional fields", parcel, { grams: 5, size: "small", balance: 3 }, [0, 5, 3]],
+  ["a record without its optional fields", parcelCodec, { grams: 5, size: "small", balance: 3 }, [0, 5, 3]],
   [
     "a record with all of its fields",
-    parcel,
+    parcelCodec,
     { grams: 5, size: "large", balance: -3, stops: [1, 2], tip: -1 },
     [31, 5, 3, 2, 1, 2, 1],
   ],
   [
     "a member of a union",
-    event,
+    eventCodec,
     { kind: "sent", parcel: { grams: 5, size: "small", balance: 3 } },
     [7, 0, 5, 3],
   ],
   [
     "a member with a later field",
-    event,
+    eventCodec,
     { kind: "sent", parcel: { grams: 5, size: "small", balance: 3 }, note: "a" },
     [8, 0, 5, 3, 1, 1, 97],
   ],
-  ["a member without fields", event, { kind: "lost" }, [9]],
-  ["a record that needs one of its two bytes of flags", wide, { row: 4 }, [1, 4]],
-  ["a record that needs both bytes of flags", wide, { row: 4, shelf: 6 }, [129, 2, 4, 6]],
-  ["a record without its extension", insured, { grams: 5, size: "small", balance: 3 }, [0, 5, 3]],
-  ["an extended record", insured, { grams: 5, size: "small", balance: 3, worth: 9 }, [0, 0, 1, 9, 0, 5, 3]],
+  ["a member without fields", eventCodec, { kind: "lost" }, [9]],
+  ["a record that needs one of its two bytes of flags", twoFlagBytesCodec, { row: 4 }, [1, 4]],
+  ["a record that needs both bytes of flags", twoFlagBytesCodec, { row: 4, shelf: 6 }, [129, 2, 4, 6]],
+  ["a record without its extension", insuredParcelCodec, { grams: 5, size: "small", balance: 3 }, [0, 5, 3]],
+  [
+    "an extended record",
+    insuredParcelCodec,
+    { grams: 5, size: "small", balance: 3, worth: 9 },
+    [0, 0, 1, 9, 0, 5, 3],
+  ],
 ] as [string, Codec<unknown>, unknown, number[]][]) {
   test(`${what} is encoded to the expected bytes and decoded again`, () => {
     assert.deepEqual(encode(codec, value), bytes);
@@ -70,16 +77,16 @@ for (const [what, codec, value, bytes] of [
 }
 
 for (const [what, codec, bytes] of [
-  ["unknown flags", parcel, [32, 5, 3]],
-  ["an empty second byte of flags", wide, [128, 0]],
-  ["unknown flags in the second byte", wide, [128, 1]],
-  ["an empty extension", insured, [0, 0, 0, 0, 5, 3]],
-  ["a number out of its range", parcel, [0, 0, 3]],
-  ["a negative zero", parcel, [2, 5, 0]],
-  ["the sign of an absent number", parcel, [16, 5, 3, 1]],
-  ["too long a list", parcel, [4, 5, 3, 4, 1, 1, 1, 1]],
-  ["an unknown member of a union", event, [6]],
-  ["the later form of a member without a later field", event, [8, 0, 5, 3, 0]],
+  ["unknown flags", parcelCodec, [32, 5, 3]],
+  ["an empty second byte of flags", twoFlagBytesCodec, [128, 0]],
+  ["unknown flags in the second byte", twoFlagBytesCodec, [128, 1]],
+  ["an empty extension", insuredParcelCodec, [0, 0, 0, 0, 5, 3]],
+  ["a number out of its range", parcelCodec, [0, 0, 3]],
+  ["a negative zero", parcelCodec, [2, 5, 0]],
+  ["the sign of an absent number", parcelCodec, [16, 5, 3, 1]],
+  ["too long a list", parcelCodec, [4, 5, 3, 4, 1, 1, 1, 1]],
+  ["an unknown member of a union", eventCodec, [6]],
+  ["the later form of a member without a later field", eventCodec, [8, 0, 5, 3, 0]],
 ] as [string, Codec<unknown>, number[]][]) {
   test(`decoding throws DecodeError for ${what}`, () => {
     assert.throws(() => codec.read(new ByteReader(Uint8Array.from(bytes))), DecodeError);
@@ -96,8 +103,8 @@ test("declaring a codec with conflicting or unusable flags or codes throws", () 
   );
   assert.throws(() => optional(4, signed(4)), /both use the flag 4/);
   assert.throws(
-    () => union("x", () => "", [sent, member("kind", "other", 8, {})]),
+    () => union("x", () => "", [sentEventMember, member("kind", "other", 8, {})]),
     /code 8 of other is taken/,
   );
-  assert.throws(() => encode(event, { kind: "found" } as never), /of a kind that is not described/);
+  assert.throws(() => encode(eventCodec, { kind: "found" } as never), /of a kind that is not described/);
 });

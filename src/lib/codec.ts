@@ -69,12 +69,13 @@ export const bytes: Codec<Uint8Array> = {
   read: (reader) => reader.bytes(),
 };
 
-const typeOf = (value: unknown): "boolean" | "text" => (typeof value === "boolean" ? "boolean" : "text");
+const columnTypeOf = (value: unknown): "boolean" | "text" =>
+  typeof value === "boolean" ? "boolean" : "text";
 
 /** Encodes one of the given values as its index in the list, in one byte. */
 export function choice<const T extends string | boolean>(values: readonly T[]): Codec<T> {
   return {
-    type: typeOf(values[0]),
+    type: columnTypeOf(values[0]),
     write: (writer, value) => writer.u8(values.indexOf(value)),
     read(reader) {
       const index = reader.u8();
@@ -128,7 +129,7 @@ export function constant<const T>(value: T): Codec<T> {
 /** One of two values, stored in `bit` of the enclosing record's flag byte. */
 export function either<const T extends string | boolean>(bit: number, unset: T, set: T): Codec<T> {
   return {
-    type: typeOf(set),
+    type: columnTypeOf(set),
     flags: bit,
     flagsOf: (value) => (value === set ? bit : 0),
     write() {},

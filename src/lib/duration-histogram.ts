@@ -7,11 +7,11 @@
  * Upper bounds of the buckets, in seconds. They range from the time of a cached reply to the timeout of an order. One
  * extra bucket counts longer durations.
  */
-export const durationBounds: readonly number[] = [
+export const durationBucketBounds: readonly number[] = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
-const boundsMs = durationBounds.map((seconds) => seconds * 1_000);
+const bucketBoundsMs = durationBucketBounds.map((seconds) => seconds * 1_000);
 
 export interface DurationCounts {
   /** The number of durations in each bucket, not cumulative. There is one more bucket than there are bounds. */
@@ -20,12 +20,12 @@ export interface DurationCounts {
 }
 
 export class DurationHistogram {
-  readonly #counts = new Array<number>(boundsMs.length + 1).fill(0);
+  readonly #counts = new Array<number>(bucketBoundsMs.length + 1).fill(0);
   #sumMs = 0;
 
   add(ms: number): void {
     let bucket = 0;
-    while (bucket < boundsMs.length && ms > (boundsMs[bucket] as number)) bucket++;
+    while (bucket < bucketBoundsMs.length && ms > (bucketBoundsMs[bucket] as number)) bucket++;
     this.#counts[bucket] = (this.#counts[bucket] as number) + 1;
     this.#sumMs += ms;
   }

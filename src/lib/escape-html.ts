@@ -1,5 +1,5 @@
 /** Escapes untrusted text, such as item names, so that HTML and SVG never interpret it as markup. */
-const entities: Readonly<Record<string, string>> = {
+const htmlEntities: Readonly<Record<string, string>> = {
   "&": "&amp;",
   "<": "&lt;",
   ">": "&gt;",
@@ -9,5 +9,5 @@ const entities: Readonly<Record<string, string>> = {
 
 /** Escapes text for use in an element's content or in a quoted attribute. */
 export function escapeHtml(text: string): string {
-  return text.replace(/[&<>"']/g, (character) => entities[character] ?? character);
+  return text.replace(/[&<>"']/g, (character) => htmlEntities[character] ?? character);
 }

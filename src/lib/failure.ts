@@ -4,7 +4,7 @@
  * only with the same idempotency key). api/http/request/problem.ts turns them into HTTP errors.
  */
 
-interface FailureFacts {
+interface FailureProperties {
   readonly definite: boolean;
 }
 
@@ -22,7 +22,7 @@ export const failures = {
   storage: { definite: false },
   /** Data on disk is damaged, or belongs to another version, market or replica. */
   "wrong-data": { definite: true },
-} as const satisfies Record<string, FailureFacts>;
+} as const satisfies Record<string, FailureProperties>;
 
 export type FailureCode = keyof typeof failures;
 
@@ -41,7 +41,7 @@ export class OperatingFailure extends Error {
 }
 
 /** The operating system's error code, such as `ENOENT`, if the error has one. */
-export function systemCode(error: unknown): string | undefined {
+export function systemErrorCode(error: unknown): string | undefined {
   return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : undefined;
 }
 

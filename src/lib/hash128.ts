@@ -12,7 +12,7 @@
 /** Four 32-bit words, least significant first. */
 export type Hash128 = readonly [number, number, number, number];
 
-const rotate = (x: number, bits: number): number => (x << bits) | (x >>> (32 - bits));
+const rotateLeft = (x: number, bits: number): number => (x << bits) | (x >>> (32 - bits));
 
 function finalMix(hash: number): number {
   let h = hash;
@@ -51,14 +51,14 @@ export function hash128(bytes: Uint8Array, seed = 0, length = bytes.length): Has
   let h3 = seed;
   let h4 = seed;
   for (let i = 0; i < blocks; i += 16) {
-    h1 ^= Math.imul(rotate(Math.imul(readWord(bytes, i), c1), 15), c2);
-    h1 = (Math.imul((rotate(h1, 19) + h2) | 0, 5) + 0x561ccd1b) | 0;
-    h2 ^= Math.imul(rotate(Math.imul(readWord(bytes, i + 4), c2), 16), c3);
-    h2 = (Math.imul((rotate(h2, 17) + h3) | 0, 5) + 0x0bcaa747) | 0;
-    h3 ^= Math.imul(rotate(Math.imul(readWord(bytes, i + 8), c3), 17), c4);
-    h3 = (Math.imul((rotate(h3, 15) + h4) | 0, 5) + 0x96cd1c35) | 0;
-    h4 ^= Math.imul(rotate(Math.imul(readWord(bytes, i + 12), c4), 18), c1);
-    h4 = (Math.imul((rotate(h4, 13) + h1) | 0, 5) + 0x32ac3b17) | 0;
+    h1 ^= Math.imul(rotateLeft(Math.imul(readWord(bytes, i), c1), 15), c2);
+    h1 = (Math.imul((rotateLeft(h1, 19) + h2) | 0, 5) + 0x561ccd1b) | 0;
+    h2 ^= Math.imul(rotateLeft(Math.imul(readWord(bytes, i + 4), c2), 16), c3);
+    h2 = (Math.imul((rotateLeft(h2, 17) + h3) | 0, 5) + 0x0bcaa747) | 0;
+    h3 ^= Math.imul(rotateLeft(Math.imul(readWord(bytes, i + 8), c3), 17), c4);
+    h3 = (Math.imul((rotateLeft(h3, 15) + h4) | 0, 5) + 0x96cd1c35) | 0;
+    h4 ^= Math.imul(rotateLeft(Math.imul(readWord(bytes, i + 12), c4), 18), c1);
+    h4 = (Math.imul((rotateLeft(h4, 13) + h1) | 0, 5) + 0x32ac3b17) | 0;
   }
   let k1 = 0;
   let k2 = 0;
@@ -78,10 +78,10 @@ export function hash128(bytes: Uint8Array, seed = 0, length = bytes.length): Has
       }
     }
   }
-  h4 ^= Math.imul(rotate(Math.imul(k4, c4), 18), c1);
-  h3 ^= Math.imul(rotate(Math.imul(k3, c3), 17), c4);
-  h2 ^= Math.imul(rotate(Math.imul(k2, c2), 16), c3);
-  h1 ^= Math.imul(rotate(Math.imul(k1, c1), 15), c2);
+  h4 ^= Math.imul(rotateLeft(Math.imul(k4, c4), 18), c1);
+  h3 ^= Math.imul(rotateLeft(Math.imul(k3, c3), 17), c4);
+  h2 ^= Math.imul(rotateLeft(Math.imul(k2, c2), 16), c3);
+  h1 ^= Math.imul(rotateLeft(Math.imul(k1, c1), 15), c2);
   h1 ^= length;
   h2 ^= length;
   h3 ^= length;

@@ -3,23 +3,23 @@ import { StringDecoder } from "node:string_decoder";
 
 export class LineReader {
   readonly #charactersMax: number;
-  readonly #line: (line: string) => void;
+  readonly #onLine: (line: string) => void;
   readonly #decoder = new StringDecoder("utf8");
-  #partial = "";
+  #partialLine = "";
 
   constructor(charactersMax: number, line: (line: string) => void) {
     this.#charactersMax = charactersMax;
-    this.#line = line;
+    this.#onLine = line;
   }
 
   /** Consumes a chunk. Returns false if a line is longer than `charactersMax`. The caller must then close the stream. */
   push(chunk: Buffer): boolean {
-    const parts = (this.#partial + this.#decoder.write(chunk)).split("\n");
-    this.#partial = parts.pop() ?? "";
+    const parts = (this.#partialLine + this.#decoder.write(chunk)).split("\n");
+    this.#partialLine = parts.pop() ?? "";
     for (const part of parts) {
       if (part.length > this.#charactersMax) return false;
-      this.#line(part);
+      this.#onLine(part);
     }
-    return this.#partial.length <= this.#charactersMax;
+    return this.#partialLine.length <= this.#charactersMax;
   }
 }

@@ -1,5 +1,5 @@
 /** The description of a metric for Prometheus. */
-export interface Family {
+export interface MetricFamily {
   readonly type: "counter" | "gauge" | "histogram";
   /** The names of its labels, besides `process` and `role`. */
   readonly labels?: readonly string[];
@@ -7,4 +7,4 @@ export interface Family {
 }
 
 /** Metric families, keyed by name. */
-export type Families = Readonly<Record<string, Family>>;
+export type MetricFamilies = Readonly<Record<string, MetricFamily>>;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ChangeMonitor, Pacer, pacingLimits, pauseMsAfter, type UnfinishedWork } from "./pacing.ts";
+import { ChangeMonitor, Pacer, pacingLimits, pauseAfterStepMs, type UnfinishedWork } from "./pacing.ts";
 
 const { activeMs, contendedMs, slowMs, alwaysSlowMs, pauseFactor, pauseMsMax, patienceMs } = pacingLimits;
 
@@ -8,24 +8,27 @@ const { activeMs, contendedMs, slowMs, alwaysSlowMs, pauseFactor, pauseMsMax, pa
  * Reports to the monitor a write that took `tookMs` and ended at `nowMs`. Returns whether the monitor then sees
  * contention.
  */
-function change(changes: ChangeMonitor, nowMs: number, tookMs: number): boolean {
+function reportWrite(changes: ChangeMonitor, nowMs: number, tookMs: number): boolean {
   changes.submitted(nowMs);
-  changes.answered(nowMs, tookMs);
+  changes.recordLatency(nowMs, tookMs);
   return changes.isContended(nowMs);
 }
 
 test("ChangeMonitor reports contention after one slow write, until writes stop or have been fast for 10 s", () => {
   const changes = new ChangeMonitor();
   assert.equal(changes.isContended(0), false);
-  assert.deepEqual([change(changes, 0, 1), change(changes, 0, slowMs)], [false, true]);
+  assert.deepEqual([reportWrite(changes, 0, 1), reportWrite(changes, 0, slowMs)], [false, true]);
   assert.deepEqual([changes.isContended(activeMs - 1), changes.isContended(activeMs)], [true, false]);
-  assert.deepEqual([change(changes, contendedMs - 1, 1), change(changes, contendedMs, 1)], [true, false]);
+  assert.deepEqual(
+    [reportWrite(changes, contendedMs - 1, 1), reportWrite(changes, contendedMs, 1)],
+    [true, false],
+  );
 });
 
 test("when all writes stay equally slow, ChangeMonitor takes that latency as normal and stops reporting contention", () => {
   const { fastestRememberedMs: periodMs, slowFactor } = pacingLimits;
   const changes = new ChangeMonitor();
-  const isSlow = (nowMs: number, tookMs: number): boolean => change(changes, nowMs, tookMs);
+  const isSlow = (nowMs: number, tookMs: number): boolean => reportWrite(changes, nowMs, tookMs);
   assert.deepEqual(
     [isSlow(0, 1), isSlow(periodMs, 20), isSlow(2 * periodMs, 20), isSlow(2 * periodMs, 20 * slowFactor)],
     [false, true, false, true],
@@ -33,14 +36,14 @@ test("when all writes stay equally slow, ChangeMonitor takes that latency as nor
 });
 
 test("a write of 100 ms counts as contention, even if there is no faster write to compare it with", () => {
-  assert.ok(change(new ChangeMonitor(), 0, alwaysSlowMs));
+  assert.ok(reportWrite(new ChangeMonitor(), 0, alwaysSlowMs));
 });
 
 test("heavy background work counts as contention only while individual orders or other writes are arriving", () => {
   const changes = new ChangeMonitor();
-  changes.heavyWorkRuns(0);
-  assert.equal(change(changes, 1, 1), false);
-  changes.heavyWorkRuns(2);
+  changes.recordHeavyWork(0);
+  assert.equal(reportWrite(changes, 1, 1), false);
+  changes.recordHeavyWork(2);
   assert.equal(changes.isContended(2), true);
 });
 
@@ -48,39 +51,54 @@ test("the pause after a step of background work is at most one second, however l
   const changes = new ChangeMonitor();
   const pacer = new Pacer(changes, { concurrent: 4 });
   const endMs = 5_000;
-  pacer.started(0);
-  change(changes, endMs, alwaysSlowMs);
-  pacer.ended(endMs);
-  change(changes, endMs + pauseMsMax - 1, 1);
+  pacer.recordStepStart(0);
+  reportWrite(changes, endMs, alwaysSlowMs);
+  pacer.recordStepEnd(endMs);
+  reportWrite(changes, endMs + pauseMsMax - 1, 1);
   assert.deepEqual(
     [pacer.mayStart(endMs + pauseMsMax - 1), pacer.mayStart(endMs + pauseMsMax)],
     [false, true],
   );
 });
 
-const withinMs = 8_000;
+const batchDeadlineMs = 8_000;
 /** A batch request with `work` units left to do. In these tests, one unit takes a millisecond. */
-const batch = (work: number, startedMs = 0): UnfinishedWork => ({
+const unfinishedBatch = (work: number, startedMs = 0): UnfinishedWork => ({
   work,
   startedMs,
-  deadlineMs: startedMs + withinMs + pacingLimits.reserveMs,
+  deadlineMs: startedMs + batchDeadlineMs + pacingLimits.reserveMs,
 });
 
-const cases: readonly [string, number, readonly UnfinishedWork[], number][] = [
+const pauseCases: readonly [string, number, readonly UnfinishedWork[], number][] = [
   ["nothing is left to do", 1_000, [], pauseFactor],
-  ["a small batch", 0, [batch(100)], pauseFactor],
-  ["a batch that can be answered before its client becomes impatient", 0, [batch(patienceMs / 2)], 1],
-  ["a batch for which that is too late", 0, [batch(withinMs / 4)], 3],
-  ["a batch that has just enough time", withinMs / 2, [batch(withinMs / 2)], 0],
-  ["a batch that will be late", withinMs, [batch(withinMs)], 0],
-  ["a batch that others wait for", 0, [batch(withinMs / 4), batch(withinMs / 4)], 1],
-  ["a batch that newer ones wait for", withinMs - 4_000, [batch(2_000), batch(2_000, 5_000)], 1],
+  ["a small batch", 0, [unfinishedBatch(100)], pauseFactor],
+  [
+    "a batch that can be answered before its client becomes impatient",
+    0,
+    [unfinishedBatch(patienceMs / 2)],
+    1,
+  ],
+  ["a batch for which that is too late", 0, [unfinishedBatch(batchDeadlineMs / 4)], 3],
+  ["a batch that has just enough time", batchDeadlineMs / 2, [unfinishedBatch(batchDeadlineMs / 2)], 0],
+  ["a batch that will be late", batchDeadlineMs, [unfinishedBatch(batchDeadlineMs)], 0],
+  [
+    "a batch that others wait for",
+    0,
+    [unfinishedBatch(batchDeadlineMs / 4), unfinishedBatch(batchDeadlineMs / 4)],
+    1,
+  ],
+  [
+    "a batch that newer ones wait for",
+    batchDeadlineMs - 4_000,
+    [unfinishedBatch(2_000), unfinishedBatch(2_000, 5_000)],
+    1,
+  ],
 ];
 
-for (const [name, nowMs, queue, factor] of cases)
+for (const [name, nowMs, queue, factor] of pauseCases)
   test(`the pause between steps of background work has the expected length in this case: ${name}`, () =>
-    assert.equal(pauseMsAfter(nowMs, 1, 1, queue), factor));
+    assert.equal(pauseAfterStepMs(nowMs, 1, 1, queue), factor));
 
 test("the pause after a step never makes a nearly finished batch miss its target completion time", () => {
-  assert.equal(pauseMsAfter(700, 700, 700, [batch(50)]), patienceMs - 700 - 50);
+  assert.equal(pauseAfterStepMs(700, 700, 700, [unfinishedBatch(50)]), patienceMs - 700 - 50);
 });

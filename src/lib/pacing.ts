@@ -64,7 +64,7 @@ export const pacingLimits = {
  * These times are fixed, because catalogs and replicas cannot see the write latencies at a front-end. A catalog never
  * pauses, because lists are its main work. A replica spends at most a third of its time on lists.
  */
-export const listSlices = {
+export const listQueryTimeSlices = {
   catalog: { sliceMs: 4, pauseMs: 0 },
   replica: { sliceMs: 2, pauseMs: 4 },
 } as const;
@@ -74,40 +74,41 @@ export const listSlices = {
  * which case background work is throttled.
  */
 export class ChangeMonitor {
-  #submittedMs = Number.NEGATIVE_INFINITY;
-  #slowMs = Number.NEGATIVE_INFINITY;
+  #lastSubmittedAtMs = Number.NEGATIVE_INFINITY;
+  #lastSlowAtMs = Number.NEGATIVE_INFINITY;
   /** The lowest write latency in the current period of `fastestRememberedMs`, and in the previous period. */
-  #fastestMs = Number.POSITIVE_INFINITY;
-  #earlierFastestMs = Number.POSITIVE_INFINITY;
+  #fastestLatencyMs = Number.POSITIVE_INFINITY;
+  #previousFastestLatencyMs = Number.POSITIVE_INFINITY;
   #periodEndMs = Number.NEGATIVE_INFINITY;
 
   submitted(nowMs: number): void {
-    this.#submittedMs = nowMs;
+    this.#lastSubmittedAtMs = nowMs;
   }
 
-  answered(nowMs: number, tookMs: number): void {
+  recordLatency(nowMs: number, tookMs: number): void {
     const { slowMs, slowFactor, alwaysSlowMs, fastestRememberedMs } = pacingLimits;
     if (nowMs >= this.#periodEndMs) {
       this.#periodEndMs = nowMs + fastestRememberedMs;
-      this.#earlierFastestMs = this.#fastestMs;
-      this.#fastestMs = tookMs;
+      this.#previousFastestLatencyMs = this.#fastestLatencyMs;
+      this.#fastestLatencyMs = tookMs;
     }
-    this.#fastestMs = Math.min(this.#fastestMs, tookMs);
-    const fastestMs = Math.min(this.#fastestMs, this.#earlierFastestMs);
-    if (tookMs >= alwaysSlowMs || tookMs >= Math.max(slowMs, slowFactor * fastestMs)) this.#slowMs = nowMs;
+    this.#fastestLatencyMs = Math.min(this.#fastestLatencyMs, tookMs);
+    const fastestMs = Math.min(this.#fastestLatencyMs, this.#previousFastestLatencyMs);
+    if (tookMs >= alwaysSlowMs || tookMs >= Math.max(slowMs, slowFactor * fastestMs))
+      this.#lastSlowAtMs = nowMs;
   }
 
   /**
    * Reports that work is running which is known to slow down writes. If writes are being submitted, this has the same
    * effect as a slow write.
    */
-  heavyWorkRuns(nowMs: number): void {
-    if (nowMs - this.#submittedMs < pacingLimits.activeMs) this.#slowMs = nowMs;
+  recordHeavyWork(nowMs: number): void {
+    if (nowMs - this.#lastSubmittedAtMs < pacingLimits.activeMs) this.#lastSlowAtMs = nowMs;
   }
 
   isContended(nowMs: number): boolean {
     const { activeMs, contendedMs } = pacingLimits;
-    return nowMs - this.#submittedMs < activeMs && nowMs - this.#slowMs < contendedMs;
+    return nowMs - this.#lastSubmittedAtMs < activeMs && nowMs - this.#lastSlowAtMs < contendedMs;
   }
 }
 
@@ -122,7 +123,7 @@ export interface UnfinishedWork {
  * Returns how long to pause after a step that did `stepWork` units in `tookMs`. The pause is short enough that, at this
  * speed, every request in `queue` still ends in time. `queue` is in execution order.
  */
-export function pauseMsAfter(
+export function pauseAfterStepMs(
   nowMs: number,
   tookMs: number,
   stepWork: number,
@@ -158,7 +159,7 @@ export interface PacedWork {
   readonly concurrent: number;
   /** Set for steps that mostly wait: each step is assumed to take this long, and steps may overlap. */
   readonly assumedStepMs?: number;
-  /** Returns the unfinished requests and their deadlines, so that `pauseMsAfter` can shorten pauses to meet them. */
+  /** Returns the unfinished requests and their deadlines, so that `pauseAfterStepMs` can shorten pauses to meet them. */
   readonly unfinished?: (nowMs: number) => readonly UnfinishedWork[];
 }
 
@@ -167,39 +168,42 @@ export interface PacedWork {
  * every tick.
  */
 export class Pacer {
-  readonly #changes: ChangeMonitor;
-  readonly #kind: PacedWork;
-  #running = 0;
+  readonly #changeMonitor: ChangeMonitor;
+  readonly #workKind: PacedWork;
+  #runningWork = 0;
   /** Overlapping steps are timed as one step. This is their total work, and the time at which the first of them started. */
-  #step = { work: 0, startedMs: 0 };
+  #currentStep = { work: 0, startedMs: 0 };
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(changes: ChangeMonitor, kind: PacedWork) {
-    this.#changes = changes;
-    this.#kind = kind;
+    this.#changeMonitor = changes;
+    this.#workKind = kind;
   }
 
   mayStart(nowMs: number): boolean {
-    if (this.#running >= this.#kind.concurrent) return false;
-    if (!this.#changes.isContended(nowMs)) return true;
-    return nowMs >= this.#pausedUntilMs && (this.#running === 0 || this.#kind.assumedStepMs !== undefined);
+    if (this.#runningWork >= this.#workKind.concurrent) return false;
+    if (!this.#changeMonitor.isContended(nowMs)) return true;
+    return (
+      nowMs >= this.#pausedUntilMs && (this.#runningWork === 0 || this.#workKind.assumedStepMs !== undefined)
+    );
   }
 
-  /** Records the start of a step. All of `work` must later be reported to `ended`, in any number of calls. */
-  started(nowMs: number, work = 1): void {
-    const { assumedStepMs } = this.#kind;
-    if (this.#running === 0) this.#step = { work: 0, startedMs: nowMs };
-    this.#step.work += work;
-    this.#running += work;
+  /** Records the start of a step. All of `work` must later be reported to `recordStepEnd`, in any number of calls. */
+  recordStepStart(nowMs: number, work = 1): void {
+    const { assumedStepMs } = this.#workKind;
+    if (this.#runningWork === 0) this.#currentStep = { work: 0, startedMs: nowMs };
+    this.#currentStep.work += work;
+    this.#runningWork += work;
     if (assumedStepMs !== undefined) this.#pausedUntilMs = nowMs + assumedStepMs * pacingLimits.pauseFactor;
   }
 
-  ended(nowMs: number, work = 1): void {
-    const { assumedStepMs, unfinished } = this.#kind;
-    this.#running -= work;
-    if (this.#running > 0 || assumedStepMs !== undefined || !this.#changes.isContended(nowMs)) return;
-    const step = this.#step;
+  recordStepEnd(nowMs: number, work = 1): void {
+    const { assumedStepMs, unfinished } = this.#workKind;
+    this.#runningWork -= work;
+    if (this.#runningWork > 0 || assumedStepMs !== undefined || !this.#changeMonitor.isContended(nowMs))
+      return;
+    const step = this.#currentStep;
     const queue = unfinished?.(nowMs) ?? [];
-    this.#pausedUntilMs = nowMs + pauseMsAfter(nowMs, nowMs - step.startedMs, step.work, queue);
+    this.#pausedUntilMs = nowMs + pauseAfterStepMs(nowMs, nowMs - step.startedMs, step.work, queue);
   }
 }

@@ -11,13 +11,13 @@ import { orderNumber } from "../lib/units.ts";
 import { marketState } from "./state/market.ts";
 import { encodeState } from "./state/state-codec.ts";
 
-const cancelled = (sequence: number) =>
+const cancelFirstOrder = (sequence: number) =>
   ({ kind: "cancel", id: inSession(sequence), order: orderNumber(0) }) as const;
 
 test("a cancellation that lifts the stock above its maximum is refused under rules version 1, and accepted under version 2", () => {
   const shop = openShop({ ...goods, maxQuantity: 50 }, 1);
   shop.run([order(inSession(0), "buy", named("Rope", 5)), order(inSession(1), "sell", named("Rope", 5))]);
-  const refused = shop.runOne(cancelled(2));
+  const refused = shop.runOne(cancelFirstOrder(2));
   assert.deepEqual(refused.kind === "refused" && refused.refusal, {
     reason: "max-quantity-exceeded",
     line: 0,
@@ -27,9 +27,9 @@ test("a cancellation that lifts the stock above its maximum is refused under rul
     available: 0,
   });
   shop.runOne({ kind: "adopt-rules", version: 2 });
-  assert.equal(shop.runOne(cancelled(3)).kind, "cancelled");
+  assert.equal(shop.runOne(cancelFirstOrder(3)).kind, "cancelled");
   // Repeating the refused request still returns its stored refusal.
-  assert.equal(shop.runOne(cancelled(2)).kind, "replayed");
+  assert.equal(shop.runOne(cancelFirstOrder(2)).kind, "replayed");
 });
 
 test("orders store the caller's spelling under rules version 1, and the canonical name from version 2 on", () => {

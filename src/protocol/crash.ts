@@ -25,7 +25,7 @@ export class EntryError extends Error {
   }
 }
 
-export function crashOf(thrown: unknown): Crash {
+export function describeCrash(thrown: unknown): Crash {
   const isOfEntry = thrown instanceof EntryError;
   const text = isOfEntry ? thrown.message : String(thrown);
   const error = text.slice(0, errorCharactersMax).replaceAll(/\p{Cc}+/gu, " ");

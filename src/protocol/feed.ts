@@ -3,12 +3,12 @@
  * front-ends. A catalog can follow any replica. A front-end with a lease gets the feed of the leader. The rows of an
  * entry are encoded once for all receivers.
  *
- * A catalog sends `follow`. The replica replies with all its items at one position, in one or more `feedItems` frames,
- * and then sends a `change` for every later entry without gaps. The feed contains only committed entries.
+ * A catalog sends `followRequest`. The replica replies with all its items at one position, in one or more `feedItems` frames,
+ * and then sends a `appliedChange` for every later entry without gaps. The feed contains only committed entries.
  *
  * A follower delays applying entries that no reader waits for (processes/replica/apply-pace.ts), so a catalog reports
  * which position its readers wait for. Older versions do not support these reports, so they are negotiated: the catalog
- * offers them in `follow`, and the replica requests them.
+ * offers them in `followRequest`, and the replica requests them.
  */
 import type { Described } from "../lib/codec.ts";
 import { boolean, bytes, optionalAtEnd, record, varint } from "../lib/codec.ts";
@@ -19,7 +19,7 @@ import type { LogIndex, Position } from "../lib/units.ts";
  * Catalog → replica: asks for the change feed. Bytes after the known fields are ignored, so that later versions can add
  * fields.
  */
-export const follow = {
+export const followRequest = {
   kind: 27,
   ...record("a message", {
     /** The newest rules version that the catalog supports. If absent, it is 1. */
@@ -28,11 +28,11 @@ export const follow = {
   }),
 };
 
-/** Replica → catalog: asks the catalog to report, with `awaited` messages, which log position its readers wait for. */
+/** Replica → catalog: asks the catalog to report, with `awaitedPosition` messages, which log position its readers wait for. */
 export const reportAwaited = frame(15, record("a message", {}));
 
 /** Catalog → replica, or front-end → leader: the highest log position that a read has waited for. */
-export const awaited = frame(31, record("a message", { position: varint<Position>() }));
+export const awaitedPosition = frame(31, record("a message", { position: varint<Position>() }));
 
 /** Replica → catalog: one part of the initial snapshot of all items, ascending by id. */
 export const feedItems = frame(
@@ -52,7 +52,7 @@ export type FeedItems = Described<typeof feedItems>;
  * Replica → catalogs, and leader → front-ends with a lease: reports an applied log entry, with the items that it
  * changed.
  */
-export const change = frame(
+export const appliedChange = frame(
   29,
   record("a message", {
     index: varint<LogIndex>(),
@@ -62,4 +62,4 @@ export const change = frame(
     rows: bytes,
   }),
 );
-export type AppliedChange = Described<typeof change>;
+export type AppliedChange = Described<typeof appliedChange>;

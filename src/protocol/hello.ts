@@ -6,7 +6,7 @@
 import { type ByteReader, DecodeError } from "../lib/bytes.ts";
 import type { Codec } from "../lib/codec.ts";
 import { checked, record, string, varint } from "../lib/codec.ts";
-import type { Outgoing } from "../lib/net/frame.ts";
+import type { OutgoingFrame } from "../lib/net/frame.ts";
 
 const wireVersion = 3;
 
@@ -29,14 +29,14 @@ export interface Hello {
   readonly incarnation: number;
 }
 
-const knownRole = checked(string, (role) =>
+const roleCodec = checked(string, (role) =>
   roles.some((one) => one === role) ? undefined : `the peer has the unknown role ${role}`,
 );
 
 /** The fields of the handshake message that follow the protocol version. */
-const identity = record("a hello", {
+const helloFields = record("a hello", {
   cluster: string,
-  role: knownRole as Codec<Hello["role"]>,
+  role: roleCodec as Codec<Hello["role"]>,
   name: string,
   id: varint(),
   incarnation: varint(),
@@ -47,11 +47,11 @@ const identity = record("a hello", {
  * front-ends and catalogs (service.ts), 32–47 the embedded log, 48–63 copying a replica's state (copy.ts), 64–66 the
  * published protocol (lab/course).
  */
-export const helloFrame: Outgoing<Hello> = {
+export const helloFrame: OutgoingFrame<Hello> = {
   kind: 1,
   write: (body, hello) => {
     body.u8(wireVersion);
-    identity.write(body, hello);
+    helloFields.write(body, hello);
   },
 };
 
@@ -63,7 +63,7 @@ export function readHello(body: ByteReader, cluster: string): Hello {
   const version = body.u8();
   if (version !== wireVersion)
     throw new DecodeError(`the peer uses version ${version} of the wire protocol, not ${wireVersion}`);
-  const hello = identity.read(body);
+  const hello = helloFields.read(body);
   if (hello.cluster !== cluster)
     throw new DecodeError(`the peer belongs to cluster ${hello.cluster}, not ${cluster}`);
   body.end();

@@ -17,7 +17,7 @@ import { frame } from "../lib/net/frame.ts";
 import type { ItemId, LogIndex, Position, Term } from "../lib/units.ts";
 
 /** Encodes a duration in milliseconds as whole microseconds. It rounds down, so that a lease can only get shorter. */
-const milliseconds: Codec<number> = {
+const durationCodec: Codec<number> = {
   write: (body, value) => body.varint(Math.max(0, Math.floor(value * 1_000))),
   read: (body) => body.varint() / 1_000,
 };
@@ -46,7 +46,7 @@ export const leaseGrant = frame(
      */
     session: varint(),
     /** The duration of the lease, counted from when the front-end *sent* the request, by the front-end's clock. */
-    remainingMs: milliseconds,
+    remainingMs: durationCodec,
     /**
      * The log position at which the lease session starts: that of the last command that the leader had appended when
      * the session began, and at least that of the first command in its term. The session has no invalidations for
@@ -69,17 +69,17 @@ export type InvalidationScope =
   | { readonly kind: "items" | "lists"; readonly items: readonly ItemId[] }
   | { readonly kind: "all" };
 
-const scopeKind = choice(["items", "lists", "all"] as const);
-const items = listUntilEnd(varint<ItemId>());
+const scopeKindCodec = choice(["items", "lists", "all"] as const);
+const itemIdsCodec = listUntilEnd(varint<ItemId>());
 
-const scope: Codec<InvalidationScope> = {
+const scopeCodec: Codec<InvalidationScope> = {
   write: (body, value) => {
-    scopeKind.write(body, value.kind);
-    if (value.kind !== "all") items.write(body, value.items);
+    scopeKindCodec.write(body, value.kind);
+    if (value.kind !== "all") itemIdsCodec.write(body, value.items);
   },
   read: (body) => {
-    const kind = scopeKind.read(body);
-    return kind === "all" ? { kind } : { kind, items: items.read(body) };
+    const kind = scopeKindCodec.read(body);
+    return kind === "all" ? { kind } : { kind, items: itemIdsCodec.read(body) };
   },
 };
 
@@ -87,12 +87,12 @@ const appendedEntry = record("a message", {
   index: varint<LogIndex>(),
   /** The position of the entry's last command. */
   position: varint<Position>(),
-  scope,
+  scope: scopeCodec,
 });
 
 /**
  * Leader → front-end: the leader has appended a log entry, so the front-end must invalidate the cached replies in its
- * `scope`.
+ * `scopeCodec`.
  */
 export const invalidation = frame(25, appendedEntry);
 export type Invalidation = Described<typeof invalidation>;
@@ -115,7 +115,7 @@ export const claimLimits = {
 } as const;
 
 /** Encodes an item in a claim, by its id or by a string key; see market/items/claimed-items.ts. */
-const claimKey: Codec<ItemId | string> = {
+const claimKeyCodec: Codec<ItemId | string> = {
   write: (body, key) => {
     body.u8(typeof key === "string" ? 1 : 0);
     if (typeof key === "string") string.write(body, key);
@@ -136,7 +136,7 @@ export const claim = frame(
     session: varint(),
     /** The claim's number. Later claims have higher numbers. */
     number: varint(),
-    keys: listUntilEnd(claimKey),
+    keys: listUntilEnd(claimKeyCodec),
   }),
 );
 export type Claim = Described<typeof claim>;

@@ -25,6 +25,6 @@ function formatTime(unixMs: number): string {
  * Formats a record as a line, with its newline. `time` comes first and has microseconds, so `sort` merges the logs of
  * all processes.
  */
-export function logLine({ at, level, process, event, fields }: LogRecord): string {
+export function formatLogLine({ at, level, process, event, fields }: LogRecord): string {
   return `${JSON.stringify({ time: formatTime(at), level, process, event, ...fields })}\n`;
 }

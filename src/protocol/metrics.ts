@@ -8,7 +8,7 @@
 
 import { featureGauges } from "../app/operation.ts";
 import type { DurationCounts } from "../lib/duration-histogram.ts";
-import type { Families, Family } from "../lib/metric.ts";
+import type { MetricFamilies, MetricFamily } from "../lib/metric.ts";
 
 /**
  * The metrics that every process has. The supervisor measures the first two, and each process measures the others
@@ -244,7 +244,7 @@ export const metricsByRole = {
   catalog: { ...processFamilies, ...itemQueryFamilies },
   frontend: { ...processFamilies, ...frontendFamilies, ...termFamily },
   supervisor: { ...supervisorFamilies, ...engineFamily },
-} as const satisfies Record<string, Families>;
+} as const satisfies Record<string, MetricFamilies>;
 
 export const metricFamilies = {
   ...metricsByRole.order,
@@ -263,7 +263,7 @@ type Labels = Readonly<Record<string, string>>;
  */
 type MetricIdentity =
   | { readonly name: MetricName; readonly family?: never }
-  | { readonly name: string; readonly family: Family };
+  | { readonly name: string; readonly family: MetricFamily };
 
 export type Sample = MetricIdentity & {
   readonly labels?: Labels;

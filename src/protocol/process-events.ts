@@ -26,12 +26,13 @@ type Recovery = { what: "log" | "store" };
 
 const replicaName = (id: number | null): string => (id === null || id === 0 ? "no replica" : `order-${id}`);
 const storageNames = { log: "log", store: "database" } as const;
-export const count = (n: number, one: string, many = `${one}s`): string => `${n} ${n === 1 ? one : many}`;
+export const countWithNoun = (n: number, one: string, many = `${one}s`): string =>
+  `${n} ${n === 1 ? one : many}`;
 
-export const entryRange = ({ from, to }: EntryRange): string =>
+export const formatEntryRange = ({ from, to }: EntryRange): string =>
   from === to ? `entry ${from}` : `entries ${from} to ${to}`;
 
-const stateChanged: EventKind<StateChange> = {
+const stateChangedEvent: EventKind<StateChange> = {
   topic: "election",
   tone: ({ state }) => (state === "leader" ? "good" : state === "recovering" ? "bad" : "notable"),
   text({ state, leader, term }) {
@@ -55,8 +56,8 @@ const stateChanged: EventKind<StateChange> = {
 /** Describes how many orders a front-end has answered with 503 and with 504 since its last `orders-failed` event. */
 function failedOrdersText({ unavailable, unknown }: { unavailable: number; unknown: number }): string {
   const parts = [
-    ...(unavailable === 0 ? [] : [`${count(unavailable, "order")} with 503 (not carried out)`]),
-    ...(unknown === 0 ? [] : [`${count(unknown, "order")} with 504 (outcome unknown)`]),
+    ...(unavailable === 0 ? [] : [`${countWithNoun(unavailable, "order")} with 503 (not carried out)`]),
+    ...(unknown === 0 ? [] : [`${countWithNoun(unknown, "order")} with 504 (outcome unknown)`]),
   ];
   return `answered ${parts.join(" and ")}`;
 }
@@ -66,7 +67,7 @@ function recoveryText({ what, reason }: Recovery & { reason: string }): string {
 }
 
 export const processEvents = {
-  "state-changed": stateChanged,
+  "state-changed": stateChangedEvent,
   "vote-granted": notable<{ term: number; to: number }>(
     "election",
     ({ to, term }) => `votes for ${replicaName(to)} in term ${term}`,
@@ -80,10 +81,10 @@ export const processEvents = {
     return `sends orders to ${replicaName(leader)}, the leader of term ${term}`;
   }),
   "entries-committed": quiet<Commit>("replication", ({ position, ...range }) => {
-    return `committed ${entryRange(range)}, position ${position}`;
+    return `committed ${formatEntryRange(range)}, position ${position}`;
   }),
   "suffix-truncated": notable<EntryRange>("replication", (range) => {
-    return `discards ${entryRange(range)}: never committed, and different from the leader's log`;
+    return `discards ${formatEntryRange(range)}: never committed, and different from the leader's log`;
   }),
   /** The members of the Raft group have changed, according to this replica's log. */
   "members-changed": notable<{ members: readonly GroupMember[] }>("replication", ({ members }) => {
@@ -101,7 +102,7 @@ export const processEvents = {
     ({ session }) => `opened session ${session} to number its orders`,
   ),
   "orders-resent": notable<{ count: number }>("replication", ({ count: resent }) => {
-    return `resent ${count(resent, "request")} with the same ids`;
+    return `resent ${countWithNoun(resent, "request")} with the same ids`;
   }),
   "orders-failed": bad("replication", failedOrdersText, "warn"),
   "lease-granted": quiet<Lease>("leases", ({ holder, session }) => {
@@ -114,7 +115,7 @@ export const processEvents = {
     return `its lease has expired: it clears its cache (session ${session})`;
   }),
   "items-invalidated": quiet<{ entries: number; holders: number }>("leases", ({ entries, holders }) => {
-    return `invalidated the caches of ${count(holders, "front-end")} for ${count(entries, "entry", "entries")}`;
+    return `invalidated the caches of ${countWithNoun(holders, "front-end")} for ${countWithNoun(entries, "entry", "entries")}`;
   }),
   "tail-cut": notable<{ bytes: number }>("recovery", ({ bytes }) => {
     return `removed an incomplete or damaged write of ${bytes} bytes from the end of its log`;

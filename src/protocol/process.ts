@@ -154,7 +154,7 @@ export type ReplicaState = Exclude<StateChange["state"], "pre-candidate">;
  * replica leads, because another one is reachable from more hosts, or because this replica's host is draining. `unfit`:
  * never, for example because its host's clock is wrong.
  */
-export type Fitness = "fit" | "last-resort" | "unfit";
+export type LeaderFitness = "fit" | "last-resort" | "unfit";
 
 /** The status that a process reports. The supervisor adds what it knows itself, such as `pid` and `up`. */
 export interface ProcessStatus {
@@ -334,7 +334,13 @@ export type MemberChange =
   | { readonly kind: "remove"; readonly id: number };
 
 /** Why a membership change cannot begin now; see replication/raft/membership-changes.ts. */
-export type ChangeRefusal = "not-leading" | "too-early" | "pointless" | "not-ready" | "no-majority" | "leads";
+export type MemberChangeRefusal =
+  | "not-leading"
+  | "too-early"
+  | "pointless"
+  | "not-ready"
+  | "no-majority"
+  | "leads";
 
 /** For `check --deep`: the state hash of a replica, recomputed from the rows of its store (`Digest` in storage/store/port.ts). */
 export interface StateDigest {
@@ -368,7 +374,11 @@ export type FromProcess =
   | { readonly kind: "metrics"; readonly ticket: number; readonly samples: readonly Sample[] }
   /** Sent by a front-end for `GET /metrics`. */
   | { readonly kind: "ask-all-metrics"; readonly ticket: number }
-  | { readonly kind: "change-answered"; readonly ticket: number; readonly refusal: ChangeRefusal | null }
+  | {
+      readonly kind: "change-answered";
+      readonly ticket: number;
+      readonly refusal: MemberChangeRefusal | null;
+    }
   | { readonly kind: "scratch-answered"; readonly ticket: number; readonly error?: string }
   | { readonly kind: "lead-on-answered"; readonly ticket: number; readonly leadsOn: boolean }
   /**
@@ -397,7 +407,7 @@ export type ToProcess =
   | { readonly kind: "links"; readonly self: string; readonly rules: LinkRules }
   /** Sent to order replicas, before `start` and at every change: see `ProcessHost`. */
   | { readonly kind: "highest-position"; readonly position: number }
-  | { readonly kind: "fitness"; readonly fitness: Fitness }
+  | { readonly kind: "fitness"; readonly fitness: LeaderFitness }
   /** Whether the host is draining. Sent to front-ends before `start` and at every change. */
   | { readonly kind: "drain"; readonly on: boolean }
   | { readonly kind: "ask-status"; readonly ticket: number }
@@ -464,7 +474,7 @@ export interface ProcessHost {
    */
   readonly stopSignal?: AbortSignal;
   /** Whether this replica should become the leader. The default is `fit`. */
-  readonly fitness?: Fitness;
+  readonly fitness?: LeaderFitness;
   /** Show this message to the operator, and exit soon. The process is not restarted. If this method is absent, use `fatal`. */
   fail?(message: string, entry?: number): void;
   /**
@@ -494,7 +504,7 @@ export interface RunningProcess {
    */
   notePortBacklog?(hasBacklog: boolean): void;
   /** Order replicas: begin a Raft membership change. Returns the reason if it cannot begin. */
-  changeMembers?(change: MemberChange): ChangeRefusal | undefined;
+  changeMembers?(change: MemberChange): MemberChangeRefusal | undefined;
   /**
    * Order replicas: do not transfer leadership for `forMs`. Returns false if this replica does not lead. A missing
    * method counts as true.

@@ -3,7 +3,7 @@
  * replace it. The commands in them are indented by four spaces, and can be run unchanged. They omit the external
  * engine's address, which may contain a password.
  */
-import { shellWord } from "../lib/shell-word.ts";
+import { quoteForShell } from "../lib/quote-for-shell.ts";
 
 /** The options with which a market was started that affect its recovery commands. */
 export interface Deployment {
@@ -27,21 +27,24 @@ const howToRunCommands =
   "Run these commands as the market's user, and give `up` its other flags and BAZAAR_TOKEN as before.";
 
 export function upCommand({ data, archive, isStandalone }: Deployment): string {
-  const archived = archive === undefined ? "" : ` --archive ${shellWord(archive)}`;
-  return `bazaar up --data ${shellWord(data)}${isStandalone ? " --standalone" : ""}${archived}`;
+  const archived = archive === undefined ? "" : ` --archive ${quoteForShell(archive)}`;
+  return `bazaar up --data ${quoteForShell(data)}${isStandalone ? " --standalone" : ""}${archived}`;
 }
 
 /**
  * The shell-quoted path for the backup that is made during a recovery. It is in the data directory, because a service
  * may be unable to write elsewhere, and in a container nothing else persists.
  */
-const rescueFile = ({ data }: Deployment): string => shellWord(`${data}/rescue.backup`);
+const rescueBackupPath = ({ data }: Deployment): string => quoteForShell(`${data}/rescue.backup`);
 
 const backupCommand = (market: Deployment, name: string): string =>
-  `bazaar backup ${rescueFile(market)} --force --from ${name} --data ${shellWord(market.data)}`;
+  `bazaar backup ${rescueBackupPath(market)} --force --from ${name} --data ${quoteForShell(market.data)}`;
 
-function offlineSteps({ data, isRunning }: Deployment, commands: readonly string[]): readonly string[] {
-  const down = isRunning ? [`bazaar down --data ${shellWord(data)}`] : [];
+function formatOfflineCommands(
+  { data, isRunning }: Deployment,
+  commands: readonly string[],
+): readonly string[] {
+  const down = isRunning ? [`bazaar down --data ${quoteForShell(data)}`] : [];
   return [...[...down, ...commands].map((command) => `    ${command}`), howToRunCommands];
 }
 
@@ -49,28 +52,28 @@ function offlineSteps({ data, isRunning }: Deployment, commands: readonly string
  * Returns the instructions for recovering from a lost log. They create a new market, either from a replica's database
  * or from `source`, a shell-quoted argument for `bazaar restore`.
  */
-export function rescueSteps(
+export function lostLogRecoverySteps(
   market: Deployment,
   from: { readonly replica: string } | { readonly source: string },
 ): readonly string[] {
   const data = `${market.data}/restored`;
   const log = market.isOnEngine ? ' --log "$NEW_LOG"' : "";
-  const source = "source" in from ? from.source : rescueFile(market);
-  return offlineSteps(market, [
+  const source = "source" in from ? from.source : rescueBackupPath(market);
+  return formatOfflineCommands(market, [
     ...("replica" in from ? [backupCommand(market, from.replica)] : []),
-    `bazaar restore ${source} --data ${shellWord(data)}${log}${market.isStandalone ? " --orders 1" : ""}`,
+    `bazaar restore ${source} --data ${quoteForShell(data)}${log}${market.isStandalone ? " --orders 1" : ""}`,
     upCommand({ ...market, data }) + log,
   ]);
 }
 
 /** Returns the instructions for recovering from a lost database with `restore --keep-log`. */
-export function rebuildSteps(market: RebuildOptions): readonly string[] {
+export function lostDatabaseRecoverySteps(market: RebuildOptions): readonly string[] {
   const { data, archive, uncompactedLog, readableReplica, isOnEngine } = market;
   const log = isOnEngine ? ' --log "$LOG"' : "";
   const steps = (source: string, ...preparation: string[]): readonly string[] => [
-    ...offlineSteps(market, [
+    ...formatOfflineCommands(market, [
       ...preparation,
-      `bazaar restore ${source} --keep-log --data ${shellWord(data)}${log}`,
+      `bazaar restore ${source} --keep-log --data ${quoteForShell(data)}${log}`,
       upCommand(market) + log,
     ]),
     ...(isOnEngine ? ["LOG is the engine's address."] : []),
@@ -79,10 +82,10 @@ export function rebuildSteps(market: RebuildOptions): readonly string[] {
   if (uncompactedLog !== undefined)
     return [
       "Rebuild the database from the log, which was never compacted:",
-      ...steps(shellWord(uncompactedLog)),
+      ...steps(quoteForShell(uncompactedLog)),
     ];
   if (archive !== undefined)
-    return [`Rebuild the database from the archive. ${keepsOrdersNote}`, ...steps(shellWord(archive))];
+    return [`Rebuild the database from the archive. ${keepsOrdersNote}`, ...steps(quoteForShell(archive))];
   if (readableReplica === undefined)
     return [
       `Set BACKUP to your newest backup, and rebuild the database from it. ${keepsOrdersNote}`,
@@ -90,7 +93,7 @@ export function rebuildSteps(market: RebuildOptions): readonly string[] {
     ];
   return [
     `Rebuild the database from the rows of ${readableReplica}. ${keepsOrdersNote}`,
-    ...steps(rescueFile(market), backupCommand(market, readableReplica)),
+    ...steps(rescueBackupPath(market), backupCommand(market, readableReplica)),
     "`backup` fails if a row is damaged. Then give `restore` your newest backup instead.",
   ];
 }

@@ -5,12 +5,12 @@
  * of its route, and an item by its name in the market.
  */
 import { type EventKind, type EventOf, good, notable, quiet } from "../lib/event.ts";
-import { count } from "./process-events.ts";
+import { countWithNoun } from "./process-events.ts";
 
 /** What a client of `bazaar watch` receives. The level `requests` includes everything in `events`. */
 export type WatchLevel = "off" | "events" | "requests";
 
-export function highestLevel(levels: readonly WatchLevel[]): WatchLevel {
+export function highestWatchLevel(levels: readonly WatchLevel[]): WatchLevel {
   return (["requests", "events"] as const).find((level) => levels.includes(level)) ?? "off";
 }
 
@@ -24,7 +24,7 @@ export interface Excerpt<T> {
 
 const excerptLength = 3;
 
-export function excerpt<T, Shown>(all: readonly T[], show: (element: T) => Shown): Excerpt<Shown> {
+export function takeExcerpt<T, Shown>(all: readonly T[], show: (element: T) => Shown): Excerpt<Shown> {
   return { first: all.slice(0, excerptLength).map(show), more: Math.max(0, all.length - excerptLength) };
 }
 
@@ -43,7 +43,7 @@ export type ReadSummary = ItemUnits | { readonly listed: number; readonly topic?
 
 function summaryText(found: ReadSummary): string {
   if ("name" in found) return `"${found.name}"`;
-  const items = count(found.listed, "item");
+  const items = countWithNoun(found.listed, "item");
   return found.topic === undefined ? `a list of ${items}` : `the topic "${found.topic}" (${items})`;
 }
 
@@ -77,12 +77,12 @@ interface EntryAppended {
   readonly commands: number;
 }
 
-function appendedText({ action, lines, entry, commands }: EntryAppended): string {
+function entryAppendedText({ action, lines, entry, commands }: EntryAppended): string {
   const units = formatExcerpt(
     lines,
     ({ name, quantity }) => `${quantity} of ${name ? `"${name}"` : "an unknown item"}`,
   );
-  const others = commands > 1 ? `, with ${count(commands - 1, "other command")}` : "";
+  const others = commands > 1 ? `, with ${countWithNoun(commands - 1, "other command")}` : "";
   return `appends entry ${entry} to the log: ${`${action} ${units}`.trim()}${others}`;
 }
 
@@ -94,7 +94,7 @@ interface EntryApplied {
   readonly order?: number | undefined;
 }
 
-function appliedText({ entry, outcome, reason, order }: EntryApplied): string {
+function entryAppliedText({ entry, outcome, reason, order }: EntryApplied): string {
   const start = `commits entry ${entry} and applies it`;
   if (outcome === "replayed") return `${start}: the request was decided before, and gets the same answer`;
   if (reason !== undefined) return `${start}: refused (${reason})`;
@@ -112,37 +112,43 @@ interface RequestAnswered {
 export const traceId = (frontend: string, number: number): string => `${frontend}#${number}`;
 
 /** The fields of an event that reports one step of a traced request. `request` is the request's `traceId`. */
-type Step<Fields = unknown> = Fields & { readonly request: string };
+type RequestStep<Fields = unknown> = Fields & { readonly request: string };
 
-const answered: EventKind<Step<RequestAnswered>> = {
+const requestAnsweredEvent: EventKind<RequestStep<RequestAnswered>> = {
   topic: requestTopic,
   tone: ({ status, reason }) => (status >= 500 ? "bad" : reason === undefined ? "good" : "notable"),
   text: ({ status, reason }) => `answers ${status}${reason === undefined ? "" : ` (${reason})`}`,
 };
 
 /** The events that report the steps of one traced request. */
-const steps = {
-  "request-received": quiet<Step>(requestTopic, "receives the request"),
-  "items-read": notable<Step<ItemsRead>>(requestTopic, itemsReadText),
-  "cache-evicted": notable<Step<{ replies: Excerpt<ReadSummary> }>>(requestTopic, ({ replies }) => {
+const requestStepEvents = {
+  "request-received": quiet<RequestStep>(requestTopic, "receives the request"),
+  "items-read": notable<RequestStep<ItemsRead>>(requestTopic, itemsReadText),
+  "cache-evicted": notable<RequestStep<{ replies: Excerpt<ReadSummary> }>>(requestTopic, ({ replies }) => {
     return `cache full: evicts ${formatExcerpt(replies, summaryText)}, the least recently used`;
   }),
-  "row-read": notable<Step<{ what: string; from: string; exists: boolean }>>(
+  "row-read": notable<RequestStep<{ what: string; from: string; exists: boolean }>>(
     requestTopic,
     ({ what, from, exists }) =>
       exists ? `gets ${what} from ${from}` : `asks ${from}, which does not find ${what}`,
   ),
-  "leader-awaited": notable<Step>(requestTopic, "knows no leader, and keeps the request until there is one"),
-  "items-claimed": quiet<Step>(
+  "leader-awaited": notable<RequestStep>(
+    requestTopic,
+    "knows no leader, and keeps the request until there is one",
+  ),
+  "items-claimed": quiet<RequestStep>(
     requestTopic,
     "holds back reads of the items until their invalidation arrives",
   ),
-  "command-sent": quiet<Step<{ to: string; isRepeated: boolean }>>(requestTopic, ({ to, isRepeated }) => {
-    return `${isRepeated ? "resends" : "sends"} the request to the leader, ${to}${isRepeated ? ", with the same id" : ""}`;
-  }),
-  "entry-appended": quiet<Step<EntryAppended>>(requestTopic, appendedText),
+  "command-sent": quiet<RequestStep<{ to: string; isRepeated: boolean }>>(
+    requestTopic,
+    ({ to, isRepeated }) => {
+      return `${isRepeated ? "resends" : "sends"} the request to the leader, ${to}${isRepeated ? ", with the same id" : ""}`;
+    },
+  ),
+  "entry-appended": quiet<RequestStep<EntryAppended>>(requestTopic, entryAppendedText),
   /** Reports that an entry is on a replica's disk. The leader emits this for itself, and for each `follower`. */
-  "entry-stored": quiet<Step<{ entry: number; follower?: string | undefined }>>(
+  "entry-stored": quiet<RequestStep<{ entry: number; follower?: string | undefined }>>(
     requestTopic,
     ({ entry, follower }) => {
       return follower === undefined
@@ -150,15 +156,15 @@ const steps = {
         : `gets the acknowledgement of ${follower}: entry ${entry} is on its disk`;
     },
   ),
-  "entry-applied": good<Step<EntryApplied>>(requestTopic, appliedText),
-  "request-answered": answered,
+  "entry-applied": good<RequestStep<EntryApplied>>(requestTopic, entryAppliedText),
+  "request-answered": requestAnsweredEvent,
 };
 
 /** The cached replies of a front-end that were affected by the log entry that ends at `position`. */
 type CacheChange = { position: number; replies: Excerpt<ReadSummary> };
 
 export const requestEvents = {
-  ...steps,
+  ...requestStepEvents,
   "cache-invalidated": notable<CacheChange>(requestTopic, ({ replies }) => {
     return `invalidation: drops ${formatExcerpt(replies, summaryText)} from its cache`;
   }),
@@ -170,12 +176,12 @@ export const requestEvents = {
     "empties its cache: an entry may change any item, as an import does",
   ),
   "items-restocked": good<{ items: Excerpt<ItemUnits> }>(requestTopic, ({ items }) => {
-    return `restocks ${formatExcerpt(items, ({ name, quantity }) => `"${name}" with ${count(quantity, "unit")}`)}`;
+    return `restocks ${formatExcerpt(items, ({ name, quantity }) => `"${name}" with ${countWithNoun(quantity, "unit")}`)}`;
   }),
   "requests-skipped": notable<{ skipped: number; perSecond: number }>(
     requestTopic,
     ({ skipped, perSecond }) => {
-      return `sampling ${perSecond} requests a second: ${count(skipped, "other")} not shown`;
+      return `sampling ${perSecond} requests a second: ${countWithNoun(skipped, "other")} not shown`;
     },
   ),
 };
@@ -191,5 +197,5 @@ type WithoutRequest<Event> = Event extends unknown ? Omit<Event, "request"> : ne
 export interface TracedRequest {
   /** The request's sequence number among the traced requests of its front-end. */
   readonly number: number;
-  step(step: WithoutRequest<EventOf<typeof steps>>): void;
+  step(step: WithoutRequest<EventOf<typeof requestStepEvents>>): void;
 }

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isLostPosition, restorationOfOrder } from "./restoration.ts";
 
-const first = { backupPosition: 500, backupOrders: 100, resumedAfter: 1_000_000 };
-const second = { backupPosition: 1_000_300, backupOrders: 250, resumedAfter: 2_000_000 };
-const restorations = [first, second];
+const firstRestore = { backupPosition: 500, backupOrders: 100, resumedAfter: 1_000_000 };
+const secondRestore = { backupPosition: 1_000_300, backupOrders: 250, resumedAfter: 2_000_000 };
+const restorations = [firstRestore, secondRestore];
 
 test("after a restore, only the log positions between the backup's end and the restored market's start count as lost", () => {
   const lost = [501, 7_000, 1_000_000, 1_000_301, 2_000_000];
@@ -21,5 +21,5 @@ test("after a restore, only the log positions between the backup's end and the r
 
 test("restorationOfOrder returns the latest restore after which an order number was assigned again", () => {
   const since = [0, 99, 100, 249, 250, 9_999].map((order) => restorationOfOrder(restorations, order));
-  assert.deepEqual(since, [undefined, undefined, first, first, second, second]);
+  assert.deepEqual(since, [undefined, undefined, firstRestore, firstRestore, secondRestore, secondRestore]);
 });

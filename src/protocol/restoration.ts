@@ -24,14 +24,14 @@ export interface Restoration {
   /**
    * The ranges of log positions whose order changes this restore has carried over, or undone at the operator's request.
    */
-  readonly carriedThrough?: Branches;
+  readonly carriedThrough?: HistoryBranches;
 }
 
 /**
  * Ranges of log positions, one for each branch of a market's history. The key is where the branch begins (0, or a
  * restore's `resumedAfter`), and the value is the range's last position.
  */
-export type Branches = Readonly<Record<string, number>>;
+export type HistoryBranches = Readonly<Record<string, number>>;
 
 /**
  * Whether this log position was lost, because it was assigned after a backup that the market was later restored from.

@@ -10,7 +10,7 @@ import { type FailureCode, failures } from "../lib/failure.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { Term } from "../lib/units.ts";
 import { type Position, position, type ReplicaId, replicaId } from "../lib/units.ts";
-import { awaited, change, feedItems, follow, reportAwaited } from "./feed.ts";
+import { appliedChange, awaitedPosition, feedItems, followRequest, reportAwaited } from "./feed.ts";
 import {
   acknowledgement,
   claim,
@@ -114,16 +114,16 @@ const gateNotice = record("a message", { changed: varint(), level: varint(), rul
 export type GateNotice = Described<typeof gateNotice>;
 
 /** The access notice of a market whose access settings were never changed, and which is therefore open. */
-export const openGate: GateNotice = { changed: 0, level: 0, rules: 1 };
+export const openGateNotice: GateNotice = { changed: 0, level: 0, rules: 1 };
 
 /**
  * Returns the newer of two notices about the market's access settings. A replica that lags may send an outdated one.
  */
-export const newerGate = (known: GateNotice, received = openGate): GateNotice =>
+export const newerGateNotice = (known: GateNotice, received = openGateNotice): GateNotice =>
   received.changed > known.changed ? received : known;
 
 /** The leader's id, encoded as 0 if no leader is known. */
-const knownLeader: Codec<ReplicaId | undefined> = {
+const leaderIdCodec: Codec<ReplicaId | undefined> = {
   write: (body, leader) => body.varint(leader ?? 0),
   read: (body) => {
     const leader = body.varint();
@@ -147,7 +147,7 @@ export const latestProtocol = protocolSince.awaited;
 /** Replica → front-end: says who the leader is. It is sent after connecting, and whenever one of its fields changes. */
 const leadership = record("a message", {
   term: varint<Term>(),
-  leader: knownLeader,
+  leader: leaderIdCodec,
   /** Whether the sender itself is the leader and accepts submissions. */
   leading: boolean,
   /** The rules version that the market has adopted. Older programs omit this field, and support only version 1. */
@@ -197,11 +197,11 @@ export const serviceFrames = {
   claim,
   coveredInvalidation,
   claimsEnd,
-  follow,
+  follow: followRequest,
   reportAwaited,
-  awaited,
+  awaited: awaitedPosition,
   feedItems,
-  change,
+  change: appliedChange,
   /**
    * Front-end → replica: the newest rules version that the front-end supports. Sent only if the replica has itself
    * reported a rules version.

@@ -16,7 +16,7 @@ interface ProcessExit {
   readonly restartInMs: number | null;
 }
 
-const exited: EventKind<ProcessExit> = {
+const processExitedEvent: EventKind<ProcessExit> = {
   topic: "processes",
   tone: ({ wanted }) => (wanted ? "quiet" : "bad"),
   level: ({ wanted }) => (wanted ? "info" : "warn"),
@@ -32,7 +32,7 @@ const supervisorEvents = {
   /** The subcommand `kill` has killed the process. */
   "process-killed": bad("processes", "was killed (SIGKILL)"),
   "process-ready": good<{ tookMs: number }>("processes", ({ tookMs }) => `ready after ${tookMs} ms`),
-  "process-exited": exited,
+  "process-exited": processExitedEvent,
   "process-paused": notable("processes", "was paused (SIGSTOP)"),
   "process-resumed": notable("processes", "was resumed (SIGCONT)"),
   /** The process has failed, and is not restarted until the operator runs `bazaar start`. */
@@ -60,11 +60,11 @@ const eventKinds = new Map<string, EventKind<object>>([
 export const describeEvent = ({ kind }: { readonly kind: string }): EventKind<object> | undefined =>
   eventKinds.get(kind);
 
-export const levelOf = (event: { readonly kind: string }): LogLevel =>
+export const eventLogLevel = (event: { readonly kind: string }): LogLevel =>
   describeEvent(event)?.level?.(event) ?? "info";
 
 /** The topics that `watch --only` accepts. */
-export const topics: readonly string[] = [
+export const watchTopics: readonly string[] = [
   ...new Set([
     ...["election", "replication", "leases", "recovery"],
     ...featureEvents.map(({ topic }) => topic),

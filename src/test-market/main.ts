@@ -19,11 +19,11 @@ import { programFolder } from "../lib/module-url.ts";
 const stepsPerAdvance = 100;
 const ticksPerStepMax = 1_000;
 
-const clock: TestClock = { offsetMs: 0, attach: (skipTicks) => void serve(skipTicks) };
+const testClock: TestClock = { offsetMs: 0, attach: (skipTicks) => void serveClockCommands(skipTicks) };
 
-async function serve(skipTicks: SkipTicks): Promise<void> {
+async function serveClockCommands(skipTicks: SkipTicks): Promise<void> {
   const skip = (seconds: number): Promise<void> => {
-    clock.offsetMs += seconds * 1_000;
+    testClock.offsetMs += seconds * 1_000;
     return skipTicks(seconds);
   };
   let isStopping = false;
@@ -48,5 +48,5 @@ async function serve(skipTicks: SkipTicks): Promise<void> {
 const directory = process.env.TEST_MARKET_DIRECTORY;
 if (directory === undefined) throw new Error("Start a test market with startMarket of bazaar/testing.");
 process.on("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 3 }));
-installTestClock(clock);
+installTestClock(testClock);
 await import(new URL("bin/bazaar.mjs", programFolder).href);

@@ -36,9 +36,9 @@ export class MarketProcess {
   readonly url: Promise<string>;
   readonly #child: ChildProcessWithoutNullStreams;
   /** Resolves to the exit code or the signal when the market's process has ended. */
-  readonly #ended: Promise<number | string | null>;
-  readonly #waiting: ((record: OutputRecord) => void)[] = [];
-  #errors = "";
+  readonly #exitStatus: Promise<number | string | null>;
+  readonly #answerResolvers: ((record: OutputRecord) => void)[] = [];
+  #errorOutput = "";
 
   constructor(marketJson: string, token: string, flags: readonly string[]) {
     const directory = mkdtempSync(join(tmpdir(), "bazaar-"));
@@ -57,17 +57,17 @@ export class MarketProcess {
       env,
     });
     this.#child = child;
-    child.on("error", ({ message }) => this.#keepError(message));
+    child.on("error", ({ message }) => this.#recordErrorLine(message));
     // Ignore write errors: a write fails only after the process has ended, which `#nextAnswer` reports.
     child.stdin.on("error", () => {});
-    createInterface({ input: child.stderr }).on("line", (line) => this.#keepError(line));
+    createInterface({ input: child.stderr }).on("line", (line) => this.#recordErrorLine(line));
     createInterface({ input: child.stdout }).on("line", (line) => {
       const record = parseRecord(line);
-      if (record.event === "ready" || record.event === "advanced") this.#waiting.shift()?.(record);
+      if (record.event === "ready" || record.event === "advanced") this.#answerResolvers.shift()?.(record);
       // A failed start is also printed on standard error.
-      else if (record.level === "error" && record.event !== "failed") this.#keepError(line);
+      else if (record.level === "error" && record.event !== "failed") this.#recordErrorLine(line);
     });
-    this.#ended = new Promise<number | string | null>((resolve) => {
+    this.#exitStatus = new Promise<number | string | null>((resolve) => {
       child.on("close", (code, signal) => resolve(code ?? signal));
       // A killed process cannot remove its directory.
     }).finally(() => rmSync(directory, { recursive: true, force: true }));
@@ -81,24 +81,24 @@ export class MarketProcess {
 
   async close(): Promise<void> {
     this.#child.stdin.end();
-    const status = await this.#ended;
+    const status = await this.#exitStatus;
     // Report a crash of the market here, because so far the test has seen only timeouts.
     if (status !== 0) throw this.#exitError(status);
   }
 
   #exitError(status: number | string | null): Error {
     const how = status === 0 ? "was stopped" : `exited with ${status}`;
-    return new Error(`The test market ${how}.${this.#errors}`);
+    return new Error(`The test market ${how}.${this.#errorOutput}`);
   }
 
-  #keepError(line: string): void {
-    this.#errors = `${this.#errors}\n${line}`.slice(-errorCharactersMax);
+  #recordErrorLine(line: string): void {
+    this.#errorOutput = `${this.#errorOutput}\n${line}`.slice(-errorCharactersMax);
   }
 
   #nextAnswer(): Promise<OutputRecord> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push(resolve);
-      this.#ended.then((status) => reject(this.#exitError(status)), reject);
+      this.#answerResolvers.push(resolve);
+      this.#exitStatus.then((status) => reject(this.#exitError(status)), reject);
     });
   }
 }

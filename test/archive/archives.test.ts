@@ -13,23 +13,23 @@ import {
   skipWithoutEtcd,
 } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
-import { testObjects } from "../../src/storage/archive/objects/objects.test-support.ts";
-import { keysOf } from "../../src/storage/archive/objects/objects.ts";
+import { testObjectStorage } from "../../src/storage/archive/objects/objects.test-support.ts";
+import { listKeys } from "../../src/storage/archive/objects/objects.ts";
 import {
-  caughtUp,
   checkRestoreAfterTotalLoss,
   waitForArchiveReport,
+  waitUntilArchiveCaughtUp,
 } from "../processes/archive.test-support.ts";
-import { firstHost, joinMarket, secretOf } from "../processes/hosts.test-support.ts";
+import { joinMarket, readMarketSecret, startFirstHost } from "../processes/hosts.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "../processes/market.test-support.ts";
 import { skipWithoutS3, startS3 } from "./seaweed.ts";
 
-async function threeHosts(t: TestContext, optionsOf: (name: string) => MarketOptions) {
+async function startThreeHostMarket(t: TestContext, optionsOf: (name: string) => MarketOptions) {
   const etcd = await EtcdCluster.start(1);
   cleanUp(t, () => etcd.close());
   const url = `etcd://${etcd.options.endpoints.map(({ host, port }) => `${host}:${port}`)}/shop`;
-  const a = await firstHost(t, url, optionsOf("a"));
-  const join = (name: string) => joinMarket(t, name, url, secretOf(a), optionsOf(name));
+  const a = await startFirstHost(t, url, optionsOf("a"));
+  const join = (name: string) => joinMarket(t, name, url, readMarketSecret(a), optionsOf(name));
   const hosts = [a, await join("b"), await join("c")] as const;
   await eventually("all hosts", async () => (await a.processes("order")).length === 3);
   return hosts;
@@ -45,13 +45,13 @@ test("a market's backup archive can be stored in S3, and restored from there", {
     words: ["--archive", location, ...more],
   });
   // Use 2,100 objects to exercise pagination, because S3 lists at most 1,000 per page.
-  await testObjects(t, openArchive("s3://shop/some/objects", environment), 2_100);
+  await testObjectStorage(t, openArchive("s3://shop/some/objects", environment), 2_100);
 
   await t.test(
     "an S3 error says whether the secret access key is wrong or the bucket is missing",
     async () => {
       const wrong = openArchive("s3://shop/x", { ...environment, AWS_SECRET_ACCESS_KEY: "wrong" });
-      await assert.rejects(keysOf(wrong, "log/"), /403 SignatureDoesNotMatch/);
+      await assert.rejects(listKeys(wrong, "log/"), /403 SignatureDoesNotMatch/);
       const { code, stderr } = await bazaar("restore", "s3://missing/x", "--check");
       assert.equal(code, 1);
       assert.match(stderr, /NoSuchBucket/);
@@ -69,7 +69,7 @@ test("a market's backup archive can be stored in S3, and restored from there", {
   await t.test("a market on three hosts is restored from S3", { skip: skipWithoutEtcd }, async (part) => {
     await checkRestoreAfterTotalLoss(
       part,
-      await threeHosts(part, () => archived("s3://shop/three")),
+      await startThreeHostMarket(part, () => archived("s3://shop/three")),
       "s3://shop/three",
     );
   });
@@ -78,8 +78,8 @@ test("a market's backup archive can be stored in S3, and restored from there", {
     const market = await startMarket(part, archived("s3://shop/kept", "--archive-keep", "0.0001"));
     const sell = async () =>
       (await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } })).status;
-    await caughtUp(market);
-    const keys = () => keysOf(openArchive("s3://shop/kept", environment), `${market.cluster}/`);
+    await waitUntilArchiveCaughtUp(market);
+    const keys = () => listKeys(openArchive("s3://shop/kept", environment), `${market.clusterName}/`);
     const neverPruned = /\/(market\.json|findings-|markers\/)/;
     const first = (await keys()).filter((key) => !neverPruned.test(key));
     assert.ok(first.length > 0);
@@ -98,7 +98,7 @@ test("a market's backup archive can be stored in S3, and restored from there", {
       return !(await keys()).some((key) => first.includes(key));
     };
     await eventually("the first files to go", areGone, 90_000);
-    await caughtUp(market);
+    await waitUntilArchiveCaughtUp(market);
     await market.stop();
     const { code, stdout, stderr } = await bazaar("restore", "s3://shop/kept", "--check");
     assert.equal(code, 0, stdout + stderr);
@@ -110,6 +110,6 @@ test("if three hosts archive to separate directories, any one directory restores
   skip: skipWithoutEtcd,
 }, async (t) => {
   const root = temporaryDirectory(t);
-  const hosts = await threeHosts(t, (name) => ({ words: ["--archive", `${root}/${name}`] }));
+  const hosts = await startThreeHostMarket(t, (name) => ({ words: ["--archive", `${root}/${name}`] }));
   await checkRestoreAfterTotalLoss(t, hosts, `${root}/b`, "b");
 });

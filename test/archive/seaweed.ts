@@ -6,12 +6,12 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { AwsClient } from "aws4fetch";
 import { eventually } from "../../lab/harness/wait.ts";
-import { missingCondaProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
+import { describeMissingProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
 
 const seaweedProgram = provideCondaProgram("weed");
-export const skipWithoutS3 = seaweedProgram === undefined && missingCondaProgram("weed");
+export const skipWithoutS3 = seaweedProgram === undefined && describeMissingProgram("weed");
 
 /** Starts an S3 server with a new bucket `shop`, and points this process's AWS environment variables at it. */
 export async function startS3(t: TestContext) {

@@ -15,10 +15,10 @@ interface PeerTerm {
   readonly term: number;
 }
 
-export class Barriers {
+export class RecoveryBarrierChecker {
   readonly #replicas: readonly SimReplica[];
   /** For each recovering replica: its incarnation, and the Raft terms of all other replicas when its recovery began. */
-  readonly #begun = new Map<
+  readonly #termsAtRecoveryStart = new Map<
     ReplicaId,
     { readonly incarnation: number; readonly others: Map<ReplicaId, PeerTerm> }
   >();
@@ -27,17 +27,17 @@ export class Barriers {
     this.#replicas = replicas;
   }
 
-  started({ config: { id, incarnation }, recovery }: Raft): void {
+  onReplicaStarted({ config: { id, incarnation }, recovery }: Raft): void {
     if (recovery === undefined) return;
     const others = new Map<ReplicaId, PeerTerm>();
     for (const { id: other, incarnation, disk } of this.#replicas) {
       if (other !== id) others.set(other, { incarnation, term: disk.hardState.term });
     }
-    this.#begun.set(id, { incarnation, others });
+    this.#termsAtRecoveryStart.set(id, { incarnation, others });
   }
 
-  granted({ log }: Raft, { from, to, requestIncarnation, term }: RecoverGrant): void {
-    const begun = this.#begun.get(to);
+  onRecoveryGranted({ log }: Raft, { from, to, requestIncarnation, term }: RecoverGrant): void {
+    const begun = this.#termsAtRecoveryStart.get(to);
     if (begun?.incarnation !== requestIncarnation) return;
     for (const { id, incarnation } of this.#replicas) {
       const known = begun.others.get(id);

@@ -7,16 +7,16 @@ const largePayloadBuffer = new ArrayBuffer(4 * 1024 * 1024);
 
 export class Clients {
   readonly #cluster: LogCluster;
-  readonly #bigShare: number;
-  readonly #readsLate: boolean;
-  #reads = 0;
+  readonly #largePayloadChance: number;
+  readonly #readsFromDeposedLeaders: boolean;
+  #lastReadId = 0;
   #stopped = false;
 
   /** With `readsLate`, clients send reads only to deposed leaders that still believe they lead. */
   constructor(cluster: LogCluster, readsLate: boolean) {
     this.#cluster = cluster;
-    this.#readsLate = readsLate;
-    this.#bigShare = cluster.schedule.pick([0, 0, 0.3]);
+    this.#readsFromDeposedLeaders = readsLate;
+    this.#largePayloadChance = cluster.schedule.pick([0, 0, 0.3]);
   }
 
   get haveStopped(): boolean {
@@ -29,9 +29,9 @@ export class Clients {
     const act = () => {
       if (this.#stopped) return;
       const replica = this.#pickReplica();
-      const replaced = this.#readsLate ? this.#replacedLeader() : undefined;
+      const replaced = this.#readsFromDeposedLeaders ? this.#findDeposedLeader() : undefined;
       if (replaced !== undefined) this.read(replaced);
-      else if (!this.#readsLate && schedule.chance(0.3)) this.read(replica);
+      else if (!this.#readsFromDeposedLeaders && schedule.chance(0.3)) this.read(replica);
       else this.propose(replica);
       schedule.after(schedule.random() * 2 * everyMs, act);
     };
@@ -44,21 +44,21 @@ export class Clients {
 
   propose(replica: SimReplica): void {
     const { schedule } = this.#cluster;
-    const length = schedule.chance(this.#bigShare)
+    const length = schedule.chance(this.#largePayloadChance)
       ? schedule.between(1, largePayloadBuffer.byteLength)
       : schedule.between(1, 40);
     replica.handle({ kind: "propose", payload: new Uint8Array(largePayloadBuffer, 0, length) });
   }
 
   read(replica: SimReplica): void {
-    replica.read(++this.#reads);
+    replica.read(++this.#lastReadId);
   }
 
   /**
    * Finds a deposed leader: a replica that believes it leads, while a leader of a later term has committed more
    * entries.
    */
-  #replacedLeader(): SimReplica | undefined {
+  #findDeposedLeader(): SimReplica | undefined {
     const leaders = this.#cluster.replicas.filter((replica) => replica.leads);
     return leaders.find(({ running }) =>
       leaders.some((other) => other.running.term > running.term && other.running.commit > running.commit),

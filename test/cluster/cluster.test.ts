@@ -11,11 +11,11 @@ import { type HistoryOptions, runHistory } from "./history.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 import type { BrokenRule } from "./rule-breaker.ts";
 
-const histories = byDepth(10, 25, 8_000);
+const historyCount = byDepth(10, 25, 8_000);
 
-const from = testSeed * 10_000;
+const firstSeed = testSeed * 10_000;
 
-function run(options: HistoryOptions): void {
+function runWithReplayHint(options: HistoryOptions): void {
   try {
     runHistory(options);
   } catch (error) {
@@ -29,19 +29,21 @@ function run(options: HistoryOptions): void {
 
 test("simulated Raft groups under many random faults violate no invariant, and their replicas agree in the end", () => {
   const coverage = new Coverage("log");
-  for (let seed = from; seed < from + histories; seed++) run({ seed, coverage });
+  for (let seed = firstSeed; seed < firstSeed + historyCount; seed++) runWithReplayHint({ seed, coverage });
   // Check coverage only in large runs, because a few simulated histories cannot reach all the rare situations.
-  if (histories >= 800)
-    assert.deepEqual(coverage.missing, [], "situations that none of the histories reached");
+  if (historyCount >= 800)
+    assert.deepEqual(coverage.unreachedSituations, [], "situations that none of the histories reached");
 });
 
 longTest("the Raft simulation passes with every seed that once exposed a bug", () => {
-  for (const { seed, changes } of keptSeeds.seeds) run({ seed, ...(changes !== undefined && { changes }) });
+  for (const { seed, changes } of keptSeeds.seeds)
+    runWithReplayHint({ seed, ...(changes !== undefined && { changes }) });
 });
 
 test("fault-free groups of one to five replicas elect a leader in few elections and commit every entry", () => {
   for (let members = 1; members <= 5; members++) {
-    for (let i = 0; i < byDepth(1, 1, 5); i++) run({ seed: from + i, members, faults: false });
+    for (let i = 0; i < byDepth(1, 1, 5); i++)
+      runWithReplayHint({ seed: firstSeed + i, members, faults: false });
   }
 });
 
@@ -51,7 +53,7 @@ test("running the Raft simulation twice with the same seed gives identical resul
 });
 
 /** For each deliberately broken protocol rule, the error message that the invariant checker must produce. */
-const violations = {
+const expectedViolations = {
   "forgets votes": /voted for|both led|elected twice|committed|delivered|lacks|promised/,
   "counts from the answer": /holder/,
   "slow clocks": /holder/,
@@ -60,7 +62,7 @@ const violations = {
   "starts as if new": /believes|lacks|promised|voted for|both led|committed|delivered/,
 } as const satisfies Partial<Record<BrokenRule, RegExp>>;
 
-const changeViolations = {
+const expectedMembershipViolations = {
   "changes before its term": /./,
   "changes at once": /./,
   "learners count": /durable on/,
@@ -70,23 +72,26 @@ const changeViolations = {
 } as const satisfies Partial<Record<BrokenRule, RegExp>>;
 
 /** How many seeds to try per deliberately broken rule. Detecting any of them takes far fewer. */
-const searched = 2_000;
+const seedsPerBrokenRule = 2_000;
 
-function testBroken(table: Readonly<Record<string, RegExp>>, changes: { readonly changes?: true }): void {
+function testBrokenRules(
+  table: Readonly<Record<string, RegExp>>,
+  changes: { readonly changes?: true },
+): void {
   for (const [broken, violation] of Object.entries(table)) {
     longTest(`the Raft simulation's invariants detect the deliberately injected bug "${broken}"`, () => {
       // The injected bug may cause a different violation than the expected one, so keep trying further seeds.
-      for (let seed = 1; seed <= searched; seed++) {
+      for (let seed = 1; seed <= seedsPerBrokenRule; seed++) {
         try {
           runHistory({ seed, broken: broken as BrokenRule, ...changes });
         } catch (error) {
           if (violation.test(String(error))) return;
         }
       }
-      assert.fail(`none of ${searched} histories shows it`);
+      assert.fail(`none of ${seedsPerBrokenRule} histories shows it`);
     });
   }
 }
 
-testBroken(violations, {});
-testBroken(changeViolations, { changes: true });
+testBrokenRules(expectedViolations, {});
+testBrokenRules(expectedMembershipViolations, { changes: true });

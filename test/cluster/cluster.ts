@@ -13,9 +13,9 @@ import type { Effect } from "../../src/replication/raft/effect.ts";
 import { leaseTimes } from "../../src/replication/raft/lease-times.ts";
 import { bootstrapMembership } from "../../src/replication/raft/membership.ts";
 import type { Message } from "../../src/replication/raft/message.ts";
-import { drawLosses, type LossProfile } from "./crash-losses.ts";
+import { chooseCrashLosses, type LossProfile } from "./crash-losses.ts";
 import { Invariants } from "./invariants.ts";
-import { SimHolder } from "./lease-holder.ts";
+import { SimLeaseHolder } from "./lease-holder.ts";
 import { SimReplica } from "./replica.ts";
 import type { BrokenRule } from "./rule-breaker.ts";
 
@@ -40,7 +40,7 @@ export class LogCluster implements SimulatedSystem {
   readonly bootstrapIds: readonly ReplicaId[];
   /** All replicas, including those that may join later, ordered by id. */
   readonly replicas: readonly SimReplica[];
-  readonly holders: readonly SimHolder[] = [];
+  readonly holders: readonly SimLeaseHolder[] = [];
   readonly machines: readonly Machine[];
   /** How many bytes of the most recent log entries a replica keeps in memory. */
   readonly tailBytes: number;
@@ -49,10 +49,10 @@ export class LogCluster implements SimulatedSystem {
   /** The probability that a log is compacted after entries were applied, and how many applied entries it keeps. */
   readonly compaction: { readonly chance: number; readonly kept: number };
   /** The maximum time that copying a snapshot to another replica takes. */
-  readonly copyMs: number;
+  readonly snapshotCopyMsMax: number;
   /** The channels from each replica to each other one. */
   readonly #channels: readonly (readonly Channel[])[];
-  #sessions = 0;
+  #lastSessionNumber = 0;
   /** The probabilities that a crash cuts off the end of a replica's log, or destroys its whole disk. */
   losses: LossProfile = { cut: 0, loss: 0 };
   /**
@@ -75,7 +75,7 @@ export class LogCluster implements SimulatedSystem {
     this.tailBytes = schedule.pick([600, 2_000, 8_000, 16 * 1024 * 1024]);
     this.leaseMs = schedule.pick([0, leaseTimes.leaseMs]);
     this.compaction = { chance: schedule.pick([0, 0, 0.02, 0.3]), kept: schedule.pick([0, 0, 5, 50]) };
-    this.copyMs = schedule.pick([10, 200, 1_000, 4_000]);
+    this.snapshotCopyMsMax = schedule.pick([10, 200, 1_000, 4_000]);
     const syncMs = schedule.pick([0.25, 2.5, 10]);
     // Keep clock rates within the drift that leases tolerate. Either only the lease holders' clocks drift, or all
     // clocks drift by less.
@@ -86,7 +86,7 @@ export class LogCluster implements SimulatedSystem {
       const slowed = broken === "slow clocks" ? 0.8 : 1;
       this.holders = Array.from(
         { length: schedule.between(1, 3) },
-        (_, i) => new SimHolder(`holder ${i + 1}`, this, slowed * rate(all ? 0.045 : 0.08)),
+        (_, i) => new SimLeaseHolder(`holder ${i + 1}`, this, slowed * rate(all ? 0.045 : 0.08)),
       );
     }
     this.machines = [...this.replicas, ...this.holders].map(({ machine }) => machine);
@@ -103,7 +103,7 @@ export class LogCluster implements SimulatedSystem {
 
   /** Returns a new, unique number for a lease session. */
   newSession(): number {
-    return ++this.#sessions;
+    return ++this.#lastSessionNumber;
   }
 
   send(message: Message): void {
@@ -128,7 +128,7 @@ export class LogCluster implements SimulatedSystem {
 
   crash(replica: SimReplica, losses = this.losses): void {
     const { schedule, replicas, coverage } = this;
-    replica.crash(drawLosses(this, replica, losses));
+    replica.crash(chooseCrashLosses(this, replica, losses));
     const recovering = replicas.filter(({ disk }) => disk.recovering).length;
     if (recovering > 0 && replicas.some(({ disk }) => disk.doubtful && !disk.recovering))
       coverage.reached("a doubtful and a recovering replica at once");

@@ -7,34 +7,35 @@ import type { ReplicaId } from "../../src/lib/units.ts";
 import type { Membership } from "../../src/replication/raft/membership.ts";
 import type { Raft } from "../../src/replication/raft/raft.ts";
 
-export function votersOf(members: Membership | undefined): readonly ReplicaId[] {
+export function voterIds(members: Membership | undefined): readonly ReplicaId[] {
   return members?.filter(({ role }) => role === "voter").map(({ id }) => id) ?? [];
 }
 
-function majority(voters: number): number {
+function majoritySize(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
 export class CommittedMembers {
   members: Membership;
   /** Members whose removal is committed. */
-  readonly removed = new Set<ReplicaId>();
+  readonly removedIds = new Set<ReplicaId>();
   /** The highest Raft term in which a leader was elected. */
-  #newestLeader = 0;
+  #newestLeaderTerm = 0;
 
   constructor(initialMembers: Membership) {
     this.members = initialMembers;
   }
 
   /** Checks that only one voter changes at a time, and that removed members never return. */
-  committed(members: Membership): void {
-    const before = votersOf(this.members);
-    const after = votersOf(members);
+  onMembershipCommitted(members: Membership): void {
+    const before = voterIds(this.members);
+    const after = voterIds(members);
     const gone = before.filter((id) => !after.includes(id)).length;
     const come = after.filter((id) => !before.includes(id)).length;
     check(gone + come <= 1, () => `voters ${before} became ${after} at once`);
-    for (const { id } of this.members) if (!members.some((member) => member.id === id)) this.removed.add(id);
-    for (const { id } of members) check(!this.removed.has(id), () => `the removed member ${id} came back`);
+    for (const { id } of this.members)
+      if (!members.some((member) => member.id === id)) this.removedIds.add(id);
+    for (const { id } of members) check(!this.removedIds.has(id), () => `the removed member ${id} came back`);
     this.members = members;
   }
 
@@ -42,14 +43,14 @@ export class CommittedMembers {
    * Checks that every majority of a newly elected leader's voters overlaps every majority of the committed membership's
    * voters.
    */
-  elected(raft: Raft): void {
-    if (raft.term <= this.#newestLeader) return;
-    this.#newestLeader = raft.term;
-    const ours = votersOf(raft.log.members);
-    const committed = votersOf(this.members);
+  onLeaderElected(raft: Raft): void {
+    if (raft.term <= this.#newestLeaderTerm) return;
+    this.#newestLeaderTerm = raft.term;
+    const ours = voterIds(raft.log.members);
+    const committed = voterIds(this.members);
     const either = new Set([...ours, ...committed]).size;
     check(
-      majority(ours.length) + majority(committed.length) > either,
+      majoritySize(ours.length) + majoritySize(committed.length) > either,
       () => `${raft.config.id} leads voters ${ours}, disjoint from a majority of ${committed}`,
     );
   }

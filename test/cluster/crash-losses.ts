@@ -6,7 +6,7 @@
 import type { LogBase } from "../../src/replication/raft/log-view.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { CrashRules } from "./disk.ts";
-import { configurations, hasLostNothing, votersAmong } from "./operator.ts";
+import { allMembershipViews, hasLostNothing, votersAmong } from "./operator.ts";
 import type { SimReplica } from "./replica.ts";
 
 export interface LossProfile {
@@ -19,12 +19,16 @@ export interface LossProfile {
   readonly only?: "store";
 }
 
-export function drawLosses(cluster: LogCluster, replica: SimReplica, profile: LossProfile): CrashRules {
+export function chooseCrashLosses(
+  cluster: LogCluster,
+  replica: SimReplica,
+  profile: LossProfile,
+): CrashRules {
   const { schedule, replicas, broken } = cluster;
   const others = replicas.filter((other) => other !== replica && other.shouldRun);
   // Also count this replica as a voter if it is a learner, because it may be promoted before the leader notices its
   // loss.
-  const groups = configurations(cluster).flatMap((members) => {
+  const groups = allMembershipViews(cluster).flatMap((members) => {
     const voters = votersAmong(replicas, members);
     const isLearner = members.some(({ id, role }) => id === replica.id && role === "learner");
     return isLearner ? [voters, [...voters, replica]] : [voters];
@@ -38,15 +42,17 @@ export function drawLosses(cluster: LogCluster, replica: SimReplica, profile: Lo
   // Do not destroy the most up-to-date log while the replicas disagree about the membership. Its uncommitted entries
   // may have reached only a learner, which would then neither vote for others nor campaign.
   const isSettled = groups.every((voters) => voters.length === groups[0]?.length);
-  const term = lastTerm(replica);
-  const isNewest = others.every((other) => !hasLostNothing(other) || lastTerm(other) < term);
+  const term = lastLogTerm(replica);
+  const isNewest = others.every((other) => !hasLostNothing(other) || lastLogTerm(other) < term);
   const counting = others.filter(({ disk }) => !disk.recovering);
   // Lose data only if another replica can provide the entries that this log has compacted away. That is not certain: in
   // a group of two, one member may have committed entries alone during an attempt to remove the other that later
   // failed.
-  const given = counting.some((other) => hasState(other) && includes(other, replica.disk.base));
-  const spare = given && counting.every(hasState) && groups.every((voters) => voters.length > 1);
-  const mayLose = spare && replica.disk.lost.length === 0;
+  const given = counting.some(
+    (other) => hasCompleteStore(other) && replicaHasEntry(other, replica.disk.base),
+  );
+  const spare = given && counting.every(hasCompleteStore) && groups.every((voters) => voters.length > 1);
+  const mayLose = spare && replica.disk.truncatedEntries.length === 0;
   let loses: CrashRules["loses"] = "nothing";
   if (mayLose && schedule.chance(profile.loss))
     loses = profile.only ?? schedule.pick(["store", "log", "everything"]);
@@ -63,12 +69,12 @@ export function drawLosses(cluster: LogCluster, replica: SimReplica, profile: Lo
  * Whether a replica has the given entry in its state store or log. An entry of another term at that index does not
  * count: it is uncommitted, and will be replaced.
  */
-function includes({ disk, store }: SimReplica, { index, term }: LogBase): boolean {
+function replicaHasEntry({ disk, store }: SimReplica, { index, term }: LogBase): boolean {
   return store.index >= index || disk.termAt(index) === term;
 }
 
-function hasState({ disk, store }: SimReplica): boolean {
+function hasCompleteStore({ disk, store }: SimReplica): boolean {
   return !store.copying && store.index >= disk.base.index;
 }
 
-const lastTerm = ({ disk }: SimReplica): number => disk.termAt(disk.lastIndex) ?? 0;
+const lastLogTerm = ({ disk }: SimReplica): number => disk.termAt(disk.lastIndex) ?? 0;

@@ -19,12 +19,12 @@ import { decodeMembership, type Membership } from "../../src/replication/raft/me
 import type { Entry } from "../../src/replication/raft/message.ts";
 
 export type DiskWrite = Effect & { readonly kind: "persist" | "reset" };
-type Persist = Effect & { readonly kind: "persist" };
+type PersistEffect = Effect & { readonly kind: "persist" };
 
 /**
  * The entries and hard state that the last durable write replaced. If a crash truncates that write, they are restored.
  */
-interface Undo {
+interface LastWriteUndo {
   readonly from: number;
   readonly replaced: readonly Entry[];
   readonly hardState: HardState;
@@ -72,10 +72,10 @@ export class LogDisk {
   recovering = false;
   behind = false;
   /** Acknowledged entries that a crash truncated from the log, and that have not been replicated here again. */
-  lost: readonly Entry[] = [];
-  forgotten: WipedLog | undefined;
-  pending: DiskWrite[] = [];
-  #undo: Undo | undefined;
+  truncatedEntries: readonly Entry[] = [];
+  wipedLog: WipedLog | undefined;
+  pendingWrites: DiskWrite[] = [];
+  #lastWriteUndo: LastWriteUndo | undefined;
   /** A deliberate bug: lets a crash truncate membership entries too. */
   forgetsMembers = false;
 
@@ -97,20 +97,20 @@ export class LogDisk {
   }
 
   write(write: DiskWrite): void {
-    this.pending.push(write);
+    this.pendingWrites.push(write);
     this.#startWriting();
   }
 
   /** Starts a simulated sync, unless one is running. It makes a random number of the oldest pending writes durable. */
   #startWriting(): void {
-    if (this.#isWriting || this.pending.length === 0) return;
+    if (this.#isWriting || this.pendingWrites.length === 0) return;
     this.#isWriting = true;
     this.times.sync(() => {
       this.#isWriting = false;
-      const count = this.#machine.schedule.between(1, this.pending.length);
-      if (this.#willReplace(count))
+      const count = this.#machine.schedule.between(1, this.pendingWrites.length);
+      if (this.#willBeOverwritten(count))
         this.#coverage.reached("a write completed after its entries were replaced");
-      const ticket = this.#complete(count);
+      const ticket = this.#completeWrites(count);
       this.#startWriting();
       this.#onDurable(ticket);
     });
@@ -131,8 +131,10 @@ export class LogDisk {
   }
 
   /** The highest log index that may be compacted. The latest write is excluded, because a crash may still undo it. */
-  get compactable(): number {
-    return this.#undo === undefined ? this.lastIndex : Math.min(this.lastIndex, this.#undo.from - 1);
+  get compactableIndex(): number {
+    return this.#lastWriteUndo === undefined
+      ? this.lastIndex
+      : Math.min(this.lastIndex, this.#lastWriteUndo.from - 1);
   }
 
   termAt(index: number): Term | undefined {
@@ -146,7 +148,7 @@ export class LogDisk {
 
   /** Whether this replica once acknowledged the given entry, and then lost it in a crash. */
   hasLost(index: number, ofTerm: number): boolean {
-    const { lost, forgotten } = this;
+    const { truncatedEntries: lost, wipedLog: forgotten } = this;
     if (lost.some((entry) => entry.index === index && entry.term === ofTerm)) return true;
     if (forgotten === undefined) return false;
     if (index <= forgotten.base.index) return true;
@@ -154,20 +156,20 @@ export class LogDisk {
   }
 
   /** Makes the first `count` pending writes durable, and returns the last one's ticket (sequence number). */
-  #complete(count: number): number {
+  #completeWrites(count: number): number {
     let ticket = 0;
-    for (const write of this.pending.splice(0, count)) {
+    for (const write of this.pendingWrites.splice(0, count)) {
       if (write.kind === "reset") this.#reset(write.base, write.hardState);
-      else this.#apply(write);
+      else this.#applyWrite(write);
       ticket = write.ticket;
     }
     return ticket;
   }
 
   /** Whether a later pending write will overwrite entries of the first `count` pending writes. */
-  #willReplace(count: number): boolean {
+  #willBeOverwritten(count: number): boolean {
     let last = 0;
-    return this.pending.some((write, i) => {
+    return this.pendingWrites.some((write, i) => {
       if (write.kind === "reset") return false;
       const { entries } = write;
       if (i < count) last = Math.max(last, entries.at(-1)?.index ?? 0);
@@ -177,21 +179,21 @@ export class LogDisk {
 
   crash(rules: CrashRules): void {
     const { schedule } = this.#machine;
-    this.times.forget();
+    this.times.dropPendingCalls();
     this.#isWriting = false;
-    this.#complete(schedule.between(0, this.pending.length));
-    const torn = this.pending[0];
-    this.pending = [];
+    this.#completeWrites(schedule.between(0, this.pendingWrites.length));
+    const torn = this.pendingWrites[0];
+    this.pendingWrites = [];
     if (torn?.kind === "persist" && schedule.chance(0.5)) {
       const kept = schedule.between(0, torn.entries.length);
       const entries = torn.entries.slice(0, kept);
-      this.#apply({ ...torn, entries });
+      this.#applyWrite({ ...torn, entries });
       // The last write is torn. A restarting replica cannot know that it was never acknowledged.
       if (entries.length < torn.entries.length) this.doubtful = true;
     } else if (rules.cutAcknowledged) {
-      this.#cutLast(rules);
+      this.#truncateLastWrite(rules);
     }
-    this.#undo = undefined;
+    this.#lastWriteUndo = undefined;
   }
 
   /**
@@ -199,7 +201,7 @@ export class LogDisk {
    */
   wipe(base: LogBase): void {
     // Keep the record of the first loss: acknowledgements made while recovering from it are not binding.
-    this.forgotten ??= { base: this.base, entries: this.entries };
+    this.wipedLog ??= { base: this.base, entries: this.entries };
     this.recovering = true;
     this.doubtful = false;
     this.behind = false;
@@ -207,7 +209,7 @@ export class LogDisk {
   }
 
   /** At startup, resets the log to continue after an installed snapshot, if a crash prevented that earlier. */
-  beginBehind(base: LogBase): void {
+  resetAfterSnapshot(base: LogBase): void {
     const { hardState } = this;
     this.behind = false;
     // Adopt the snapshot's term if it is newer. The replica cannot have voted in it, because that term never became
@@ -225,14 +227,14 @@ export class LogDisk {
     this.base = base;
   }
 
-  settle(): void {
+  clearDoubtfulMark(): void {
     this.doubtful = false;
-    this.lost = [];
+    this.truncatedEntries = [];
   }
 
-  recovered(): void {
+  clearRecoveringMark(): void {
     this.recovering = false;
-    this.forgotten = undefined;
+    this.wipedLog = undefined;
   }
 
   #reset(base: LogBase, hardState: HardState): void {
@@ -240,16 +242,16 @@ export class LogDisk {
     this.members = undefined;
     this.entries = [];
     this.hardState = hardState;
-    this.#undo = undefined;
+    this.#lastWriteUndo = undefined;
   }
 
-  #apply(write: Persist): void {
+  #applyWrite(write: PersistEffect): void {
     const first = write.entries[0];
     const hardState = this.hardState;
     if (write.hardState !== undefined) {
       this.hardState = write.hardState;
       this.newestTerm = Math.max(this.newestTerm, write.hardState.term);
-      if (first === undefined) this.#undo = { from: this.lastIndex + 1, replaced: [], hardState };
+      if (first === undefined) this.#lastWriteUndo = { from: this.lastIndex + 1, replaced: [], hardState };
     }
     if (first === undefined) return;
     assert(first.index <= this.lastIndex + 1, "a write continues the log on disk");
@@ -259,17 +261,17 @@ export class LogDisk {
     const members = this.forgetsMembers
       ? undefined
       : write.entries.findLast(({ kind }) => kind === "membership");
-    this.#undo =
+    this.#lastWriteUndo =
       members === undefined
         ? { from: first.index, replaced, hardState }
         : { from: members.index + 1, replaced: [], hardState };
   }
 
-  #cutLast(rules: CrashRules): void {
-    if (this.#undo === undefined) return;
-    const { from, replaced, hardState } = this.#undo;
+  #truncateLastWrite(rules: CrashRules): void {
+    if (this.#lastWriteUndo === undefined) return;
+    const { from, replaced, hardState } = this.#lastWriteUndo;
     this.doubtful = true;
-    this.lost = this.entries.splice(from - this.base.index - 1);
+    this.truncatedEntries = this.entries.splice(from - this.base.index - 1);
     this.entries.push(...replaced);
     if (rules.forgetsVotes) this.hardState = hardState;
   }

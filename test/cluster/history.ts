@@ -3,7 +3,7 @@
  * chosen by the seed. Then the faults stop, and the group must reach agreement within a time limit.
  */
 
-import { hangMinority } from "../../lab/sim/faults/common-faults.ts";
+import { keepHangingMinorityDisks } from "../../lab/sim/faults/common-faults.ts";
 import { Coverage } from "../../lab/sim/world/coverage.ts";
 import { assert, present } from "../../src/lib/assert.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
@@ -29,17 +29,17 @@ export interface HistoryOptions {
   readonly trace?: (line: string) => void;
 }
 
-export interface Verdict {
+export interface HistoryResult {
   readonly hash: number;
   readonly steps: number;
   readonly committed: number;
 }
 
 /** Runs one simulation of a Raft group. Throws `AssertionError` if an invariant is violated. */
-export function runHistory(options: HistoryOptions): Verdict {
+export function runHistory(options: HistoryOptions): HistoryResult {
   const { seed, faults = true, broken, trace, coverage = new Coverage("log") } = options;
-  const hungDisks = faults && (options.hungDisks ?? separateRandom(seed, 0x68_756e67)() < 0.04);
-  const changes = changesOf(hungDisks ? { ...options, changes: false } : options);
+  const hungDisks = faults && (options.hungDisks ?? createIndependentRandom(seed, 0x68_756e67)() < 0.04);
+  const changes = planMembershipChanges(hungDisks ? { ...options, changes: false } : options);
   const cluster = new LogCluster({
     seed,
     trace,
@@ -49,18 +49,18 @@ export function runHistory(options: HistoryOptions): Verdict {
     broken,
   });
   const { schedule, machines, invariants } = cluster;
-  const clients = new Clients(cluster, separateRandom(seed, 0x72_6561)() < 0.2);
+  const clients = new Clients(cluster, createIndependentRandom(seed, 0x72_6561)() < 0.2);
   const operator = new Operator(cluster, changes.everyMs);
   const logFaults = new LogFaults(cluster);
   for (const machine of machines) cluster.start(machine);
   clients.start();
   operator.start();
   if (hungDisks) {
-    hangMinority(cluster, () => clients.haveStopped);
+    keepHangingMinorityDisks(cluster, () => clients.haveStopped);
     watchAnswers(cluster, clients);
   } else {
     if (faults) logFaults.start();
-    if (!faults || logFaults.sparesReplicas) watchCommits(cluster, clients);
+    if (!faults || logFaults.targetsOnlyHolders) watchCommits(cluster, clients);
   }
   schedule.runNow(schedule.pick([1_500, 4_000, 4_000, 8_000, 20_000]));
   if (!faults) checkFaultFreeRun(cluster);
@@ -85,7 +85,7 @@ function checkFaultFreeRun({ leader, invariants }: LogCluster): void {
  * Creates an independent random generator for an optional feature of the simulation, so that adding the feature does
  * not change the runs of seeds that do not use it.
  */
-function separateRandom(seed: number, salt: number): () => number {
+function createIndependentRandom(seed: number, salt: number): () => number {
   return seededRandom(seed ^ salt);
 }
 
@@ -93,8 +93,11 @@ function separateRandom(seed: number, salt: number): () => number {
  * Decides how many replicas may join during a run, and how often the membership changes. Half of all seeds get no
  * changes.
  */
-function changesOf({ seed, faults = true, changes }: HistoryOptions): { spare: number; everyMs: number } {
-  const random = separateRandom(seed, 0x6d62_7273);
+function planMembershipChanges({ seed, faults = true, changes }: HistoryOptions): {
+  spare: number;
+  everyMs: number;
+} {
+  const random = createIndependentRandom(seed, 0x6d62_7273);
   if (!faults || !(changes ?? random() < 0.5)) return { spare: 0, everyMs: 0 };
   return {
     spare: integerBetween(random, 1, 4),

@@ -9,9 +9,9 @@ import { decodeMembership, isVoter, type Membership } from "../../src/replicatio
 import type { Entry, Message } from "../../src/replication/raft/message.ts";
 import type { Raft } from "../../src/replication/raft/raft.ts";
 import { raftTimes } from "../../src/replication/raft/raft-times.ts";
-import { Barriers } from "./barriers.ts";
-import { CommittedMembers, votersOf } from "./committed-members.ts";
-import type { SimHolder } from "./lease-holder.ts";
+import { RecoveryBarrierChecker } from "./barriers.ts";
+import { CommittedMembers, voterIds } from "./committed-members.ts";
+import type { SimLeaseHolder } from "./lease-holder.ts";
 import type { SimReplica } from "./replica.ts";
 import { TermPromises } from "./term-promises.ts";
 
@@ -39,47 +39,50 @@ interface StateBeforeStep {
 
 export class Invariants {
   readonly #replicas: readonly SimReplica[];
-  readonly #holders: readonly SimHolder[];
+  readonly #holders: readonly SimLeaseHolder[];
   /** Every entry ever written, with the term of the entry before it, keyed by `${index}:${term}`. */
-  readonly #entries = new Map<string, { readonly entry: Entry; readonly prevTerm: number }>();
+  readonly #entriesByIndexAndTerm = new Map<string, { readonly entry: Entry; readonly prevTerm: number }>();
   /** When each replica first ticked after its latest pause. */
-  readonly #wokeAt = new Map<ReplicaId, number>();
+  readonly #resumedAtByReplica = new Map<ReplicaId, number>();
   /** The leader of each term. */
-  readonly #leaders = new Map<number, ReplicaId>();
+  readonly #leaderByTerm = new Map<number, ReplicaId>();
   /**
    * All entries that any replica has seen committed, and all that any replica has delivered to its state machine.
    * Element `i` describes log index `i + 1`.
    */
-  readonly #committed: { readonly term: number; readonly inTerm: number }[] = [];
-  readonly #delivered: Entry[] = [];
+  readonly #committedEntries: { readonly term: number; readonly inTerm: number }[] = [];
+  readonly #deliveredEntries: Entry[] = [];
 
   /** When each leader last heard from each follower. */
-  readonly #heard = new Map<ReplicaId, Map<ReplicaId, number>>();
+  readonly #lastHeardAtByLeader = new Map<ReplicaId, Map<ReplicaId, number>>();
 
   /** For each replica: when its view of the membership last changed, and what that view was before. */
-  readonly #changes = new Map<ReplicaId, { readonly at: number; readonly before: Membership | undefined }>();
+  readonly #lastMembershipChange = new Map<
+    ReplicaId,
+    { readonly at: number; readonly before: Membership | undefined }
+  >();
 
   readonly termPromises = new TermPromises();
 
-  readonly #barriers: Barriers;
+  readonly #recoveryBarrierChecker: RecoveryBarrierChecker;
 
-  readonly #members: CommittedMembers;
+  readonly #committedMembers: CommittedMembers;
 
-  constructor(replicas: readonly SimReplica[], holders: readonly SimHolder[], members: Membership) {
-    this.#members = new CommittedMembers(members);
+  constructor(replicas: readonly SimReplica[], holders: readonly SimLeaseHolder[], members: Membership) {
+    this.#committedMembers = new CommittedMembers(members);
     this.#replicas = replicas;
-    this.#barriers = new Barriers(replicas);
+    this.#recoveryBarrierChecker = new RecoveryBarrierChecker(replicas);
     this.#holders = holders;
   }
 
   /** The members of the newest committed membership entry. */
   get members(): Membership {
-    return this.#members.members;
+    return this.#committedMembers.members;
   }
 
   /** Members whose removal is committed. */
-  get removed(): ReadonlySet<ReplicaId> {
-    return this.#members.removed;
+  get removedIds(): ReadonlySet<ReplicaId> {
+    return this.#committedMembers.removedIds;
   }
 
   /**
@@ -87,29 +90,29 @@ export class Invariants {
    * entry.
    */
   get deliveredMax(): number {
-    return this.#delivered.length;
+    return this.#deliveredEntries.length;
   }
 
   get committedMax(): number {
-    return this.#committed.length;
+    return this.#committedEntries.length;
   }
 
   /** Called when a replica starts. Checks that the entry at its restored commit index was really committed. */
-  started(raft: Raft): void {
+  checkRestart(raft: Raft): void {
     // A restarted process has a new clock, so its old timestamps are invalid.
-    this.#wokeAt.delete(raft.config.id);
-    this.#changes.delete(raft.config.id);
-    this.#barriers.started(raft);
-    if (raft.recovery !== undefined) this.termPromises.forgot(raft.config.id);
+    this.#resumedAtByReplica.delete(raft.config.id);
+    this.#lastMembershipChange.delete(raft.config.id);
+    this.#recoveryBarrierChecker.onReplicaStarted(raft);
+    if (raft.recovery !== undefined) this.termPromises.onLogLost(raft.config.id);
     if (raft.commit === 0) return;
     const term = raft.log.termAt(raft.commit);
     check(
-      this.#committed[raft.commit - 1]?.term === term,
+      this.#committedEntries[raft.commit - 1]?.term === term,
       () => `starts with commit index ${raft.commit}, where another entry was committed`,
     );
   }
 
-  before(raft: Raft): StateBeforeStep {
+  captureBeforeStep(raft: Raft): StateBeforeStep {
     const { term, commit, delivered, log } = raft;
     return {
       raft,
@@ -122,19 +125,25 @@ export class Invariants {
     };
   }
 
-  after(replica: SimReplica, before: StateBeforeStep, input: Input, effects: readonly Effect[]): void {
+  checkAfterStep(
+    replica: SimReplica,
+    before: StateBeforeStep,
+    input: Input,
+    effects: readonly Effect[],
+  ): void {
     const { raft } = before;
     if (raft.log.members !== before.members)
-      this.#changes.set(raft.config.id, { at: raft.now, before: before.members });
+      this.#lastMembershipChange.set(raft.config.id, { at: raft.now, before: before.members });
     if (raft.role === "leader") this.#checkQuorum(raft, before, input);
     check(raft.term >= before.term, () => `term fell from ${before.term} to ${raft.term}`);
     check(raft.commit >= before.commit, () => `commit fell from ${before.commit} to ${raft.commit}`);
     check(raft.delivered >= before.delivered, () => "the delivered index fell");
     check(raft.commit <= raft.log.lastIndex, () => "the commit index is after the last entry");
     this.#checkDurable(replica, raft);
-    for (const effect of effects) if (effect.kind === "persist") this.#checkEntries(replica, effect.entries);
+    for (const effect of effects)
+      if (effect.kind === "persist") this.#checkLogMatching(replica, effect.entries);
     if (raft.role === "leader" && !before.wasLeader) this.#checkElected(raft);
-    if (raft.leaderState !== undefined) this.#checkMatches(raft);
+    if (raft.leaderState !== undefined) this.#checkMatchIndexes(raft);
     if (raft.commit > before.commit) this.#checkCommit(raft, before.commit, input);
     for (const effect of effects) if (effect.kind === "deliver") this.#checkDelivery(replica, before, effect);
   }
@@ -147,7 +156,7 @@ export class Invariants {
     const { durable, log } = raft;
     if (
       durable <= log.base.index &&
-      (durable <= store.index || disk.pending.some(({ kind }) => kind === "reset"))
+      (durable <= store.index || disk.pendingWrites.some(({ kind }) => kind === "reset"))
     )
       return;
     check(durable <= disk.lastIndex, () => `believes that ${durable} is durable`);
@@ -165,21 +174,22 @@ export class Invariants {
   #checkQuorum(raft: Raft, before: StateBeforeStep, input: Input): void {
     const { id } = raft.config;
     const members = present(raft.log.members, "a leader knows the members");
-    let heard = this.#heard.get(id);
+    let heard = this.#lastHeardAtByLeader.get(id);
     if (heard === undefined || !before.wasLeader) {
       heard = new Map(members.map((member) => [member.id, raft.now]));
-      this.#heard.set(id, heard);
+      this.#lastHeardAtByLeader.set(id, heard);
     }
     heard.set(id, raft.now);
     if (input.kind === "message" && countsInQuorum(input.message)) heard.set(input.message.from, raft.now);
     if (input.kind !== "tick") return;
-    if (raft.now - before.tickedAt > raftTimes.heartbeatMs) this.#wokeAt.set(id, raft.now);
-    if (raft.now - (this.#wokeAt.get(id) ?? Number.NEGATIVE_INFINITY) < raftTimes.heartbeatMs) return;
+    if (raft.now - before.tickedAt > raftTimes.heartbeatMs) this.#resumedAtByReplica.set(id, raft.now);
+    if (raft.now - (this.#resumedAtByReplica.get(id) ?? Number.NEGATIVE_INFINITY) < raftTimes.heartbeatMs)
+      return;
     const isRecent = (at: number | undefined) =>
       at !== undefined && raft.now - at < raftTimes.electionTimeoutMinMs;
     // Just after a membership change, recent contact with a majority of the old membership is still enough.
-    const change = this.#changes.get(id);
-    const groups = [members, ...(isRecent(change?.at) ? [change?.before ?? []] : [])].map(votersOf);
+    const change = this.#lastMembershipChange.get(id);
+    const groups = [members, ...(isRecent(change?.at) ? [change?.before ?? []] : [])].map(voterIds);
     const hears = groups.some(
       (voters) => voters.filter((voter) => isRecent(heard.get(voter))).length > voters.length / 2,
     );
@@ -189,15 +199,15 @@ export class Invariants {
   /** Checks a newly elected leader against Raft's election safety and leader completeness properties. */
   #checkElected(raft: Raft): void {
     const { id } = raft.config;
-    const other = this.#leaders.get(raft.term);
+    const other = this.#leaderByTerm.get(raft.term);
     check(other === undefined || other === id, () => `${other} and ${id} both led term ${raft.term}`);
     check(other === undefined, () => `${id} was elected twice in term ${raft.term}`);
     check(isVoter(raft.log.members, id), () => `${id} was elected, but is not a voter`);
-    this.termPromises.elected(id, raft.term, votersOf(raft.log.members ?? []));
-    this.#members.elected(raft);
-    this.#leaders.set(raft.term, id);
+    this.termPromises.checkElected(id, raft.term, voterIds(raft.log.members ?? []));
+    this.#committedMembers.onLeaderElected(raft);
+    this.#leaderByTerm.set(raft.term, id);
     const { base } = raft.log;
-    for (const [i, { term, inTerm }] of this.#committed.entries()) {
+    for (const [i, { term, inTerm }] of this.#committedEntries.entries()) {
       // Skip entries committed in this or a later term: a delayed candidate may still win an old term, though its
       // appends will never reach a majority.
       if (inTerm >= raft.term || i + 1 < base.index) continue;
@@ -213,7 +223,7 @@ export class Invariants {
    * Checks the leader's match index for each follower: that entry must be on the follower's disk, unless a crash has
    * destroyed it since.
    */
-  #checkMatches(raft: Raft): void {
+  #checkMatchIndexes(raft: Raft): void {
     for (const [peer, { match, readiness }] of raft.leaderState?.progress ?? []) {
       // A recovering follower is not counted in any majority.
       if (readiness === "recovering") continue;
@@ -224,33 +234,33 @@ export class Invariants {
       if (match < raft.log.base.index) continue;
       const term = raft.log.termAt(match) ?? -1;
       const known = replica.machine.isRunning && raft.incarnations.get(peer) === replica.incarnation;
-      const holds = this.#has(replica, match, term) || (!known && replica.disk.hasLost(match, term));
+      const holds = this.#hasEntry(replica, match, term) || (!known && replica.disk.hasLost(match, term));
       check(holds, () => `leader ${raft.config.id} believes that ${peer} holds ${match}`);
     }
   }
 
   /** Whether the replica's disk has the entry, or had it before compaction. */
-  #has({ disk }: SimReplica, index: number, term: number): boolean {
+  #hasEntry({ disk }: SimReplica, index: number, term: number): boolean {
     if (index === 0) return true;
-    if (index < disk.base.index) return this.#committed[index - 1]?.term === term;
+    if (index < disk.base.index) return this.#committedEntries[index - 1]?.term === term;
     return disk.termAt(index) === term;
   }
 
   /** Whether the replica acknowledged the entry in any of its incarnations. */
-  #isBound(replica: SimReplica, index: number, term: number): boolean {
+  #hasAcknowledged(replica: SimReplica, index: number, term: number): boolean {
     const { disk } = replica;
-    return disk.hasLost(index, term) || (!disk.recovering && this.#has(replica, index, term));
+    return disk.hasLost(index, term) || (!disk.recovering && this.#hasEntry(replica, index, term));
   }
 
   /**
    * Called when a replica clears its "doubtful" mark, which a torn log tail had set. Checks that it has all committed
    * entries back that it lost with that tail.
    */
-  settled(replica: SimReplica): void {
-    for (const { index, term } of replica.disk.lost) {
-      if (this.#committed[index - 1]?.term !== term) continue;
+  checkDoubtCleared(replica: SimReplica): void {
+    for (const { index, term } of replica.disk.truncatedEntries) {
+      if (this.#committedEntries[index - 1]?.term !== term) continue;
       check(
-        this.#has(replica, index, term),
+        this.#hasEntry(replica, index, term),
         () => `${replica.id} is no longer doubtful, but lacks its lost entry ${index}`,
       );
     }
@@ -260,20 +270,23 @@ export class Invariants {
    * Called when a replica has recovered from the loss of its log. Checks that it has all committed entries back that it
    * had acknowledged before.
    */
-  recovered(replica: SimReplica): void {
-    this.termPromises.recovered(replica);
-    for (const { index, term } of replica.disk.forgotten?.entries ?? []) {
-      if (this.#committed[index - 1]?.term !== term) continue;
-      check(this.#has(replica, index, term), () => `${replica.id} recovered without its lost entry ${index}`);
+  checkRecovered(replica: SimReplica): void {
+    this.termPromises.checkRecovered(replica);
+    for (const { index, term } of replica.disk.wipedLog?.entries ?? []) {
+      if (this.#committedEntries[index - 1]?.term !== term) continue;
+      check(
+        this.#hasEntry(replica, index, term),
+        () => `${replica.id} recovered without its lost entry ${index}`,
+      );
     }
   }
 
   /**
    * Checks that a lease holder that may answer from its cache is not stale: no replica has delivered a newer command.
    */
-  mayAnswer(holder: SimHolder): void {
-    const { floor, machine } = holder;
-    const delivered = this.#lastCommand(this.deliveredMax);
+  checkHolderIsFresh(holder: SimLeaseHolder): void {
+    const { acknowledgedIndex: floor, machine } = holder;
+    const delivered = this.#lastCommandIndex(this.deliveredMax);
     check(floor >= delivered, () => `${machine.name} answers at ${floor}, delivered was ${delivered}`);
   }
 
@@ -281,8 +294,8 @@ export class Invariants {
   #checkLeases(raft: Raft): void {
     for (const holder of this.#holders) {
       if (!holder.wouldAnswer) continue;
-      const { floor, machine } = holder;
-      const commit = this.#lastCommand(raft.commit);
+      const { acknowledgedIndex: floor, machine } = holder;
+      const commit = this.#lastCommandIndex(raft.commit);
       check(floor >= commit, () => `committed ${commit}, ${machine.name} has acknowledged ${floor}`);
     }
   }
@@ -290,9 +303,12 @@ export class Invariants {
   /**
    * Returns the index of the last entry at or before `index` that is not a membership entry. `index` must be committed.
    */
-  #lastCommand(index: number): number {
+  #lastCommandIndex(index: number): number {
     let last = index;
-    while (this.#entries.get(`${last}:${this.#committed[last - 1]?.term}`)?.entry.kind === "membership")
+    while (
+      this.#entriesByIndexAndTerm.get(`${last}:${this.#committedEntries[last - 1]?.term}`)?.entry.kind ===
+      "membership"
+    )
       last--;
     return last;
   }
@@ -301,13 +317,13 @@ export class Invariants {
    * Checks Raft's log matching property by induction: an index and a term determine one entry, and the term of the
    * entry before it.
    */
-  #checkEntries(replica: SimReplica, entries: readonly Entry[]): void {
+  #checkLogMatching(replica: SimReplica, entries: readonly Entry[]): void {
     const raft = replica.running;
     for (const entry of entries) {
       const key = `${entry.index}:${entry.term}`;
       const prevTerm = raft.log.termAt((entry.index - 1) as LogIndex) ?? -1;
-      const known = this.#entries.get(key);
-      if (known === undefined) this.#entries.set(key, { entry, prevTerm });
+      const known = this.#entriesByIndexAndTerm.get(key);
+      if (known === undefined) this.#entriesByIndexAndTerm.set(key, { entry, prevTerm });
       else {
         check(samePayload(known.entry, entry), () => `two different entries ${key}`);
         check(
@@ -324,7 +340,7 @@ export class Invariants {
    */
   #checkCommit(raft: Raft, from: number, input: Input): void {
     for (let index = from + 1; index <= raft.commit; index++) {
-      const known = this.#committed[index - 1];
+      const known = this.#committedEntries[index - 1];
       // Skip an entry that this replica has only as part of a snapshot, because its term is not in the log.
       if (index < raft.log.base.index && known !== undefined) continue;
       const term = raft.log.termAt(index as LogIndex) ?? -1;
@@ -332,16 +348,17 @@ export class Invariants {
         check(known.term === term, () => `committed ${index} of term ${known.term} and of ${term}`);
         continue;
       }
-      check(this.#committed.length === index - 1, () => `committed ${index} with a gap before it`);
-      this.#committed.push({ term, inTerm: raft.term });
-      const entry = this.#entries.get(`${index}:${term}`)?.entry;
-      if (entry?.kind === "membership") this.#members.committed(decodeMembership(entry.payload));
+      check(this.#committedEntries.length === index - 1, () => `committed ${index} with a gap before it`);
+      this.#committedEntries.push({ term, inTerm: raft.term });
+      const entry = this.#entriesByIndexAndTerm.get(`${index}:${term}`)?.entry;
+      if (entry?.kind === "membership")
+        this.#committedMembers.onMembershipCommitted(decodeMembership(entry.payload));
     }
     if (raft.role !== "leader" || input.kind === "restored") return;
     this.#checkLeases(raft);
     const term = raft.log.termAt(raft.commit);
     const voters = this.#replicas.filter(({ id }) => isVoter(raft.log.members, id));
-    const holding = voters.filter((replica) => this.#isBound(replica, raft.commit, term ?? -1));
+    const holding = voters.filter((replica) => this.#hasAcknowledged(replica, raft.commit, term ?? -1));
     check(
       holding.length > voters.length / 2,
       () => `committed ${raft.commit}, durable on ${holding.length} of ${voters.length}`,
@@ -364,8 +381,8 @@ export class Invariants {
     );
     for (let index = before.delivered + 1; index <= effect.through; index++) {
       const entry = replica.disk.entry(index);
-      const known = this.#delivered[index - 1];
-      if (known === undefined) this.#delivered.push(entry);
+      const known = this.#deliveredEntries[index - 1];
+      if (known === undefined) this.#deliveredEntries.push(entry);
       else {
         check(
           known.term === entry.term && samePayload(known, entry),
@@ -373,19 +390,20 @@ export class Invariants {
         );
       }
     }
-    check(this.#delivered.length >= effect.through, () => "delivered with a gap");
-    for (const holder of this.#holders) if (holder.wouldAnswer) this.mayAnswer(holder);
+    check(this.#deliveredEntries.length >= effect.through, () => "delivered with a gap");
+    for (const holder of this.#holders) if (holder.wouldAnswer) this.checkHolderIsFresh(holder);
   }
 
-  sent(replica: SimReplica, message: Message): void {
+  checkSentMessage(replica: SimReplica, message: Message): void {
     if (message.kind === "append")
       check(
-        this.#leaders.get(message.term) === message.from,
+        this.#leaderByTerm.get(message.term) === message.from,
         () => "an append from a replica that does not lead",
       );
     else if (message.kind === "accepted") this.#checkAccepted(replica, message);
-    else if (message.kind === "recover-grant") this.#barriers.granted(replica.running, message);
-    else this.termPromises.sent(replica, message);
+    else if (message.kind === "recover-grant")
+      this.#recoveryBarrierChecker.onRecoveryGranted(replica.running, message);
+    else this.termPromises.checkSentVote(replica, message);
   }
 
   /** Checks that a follower acknowledges entries only after they are durable on its disk. */
@@ -394,18 +412,18 @@ export class Invariants {
     const what = () => `${message.kind} in term ${message.term} left before it was durable`;
     check(disk.hardState.term >= message.term, what);
     // A recovering replica's acknowledgement does not bind it to the term.
-    if (message.readiness !== "recovering") this.termPromises.promise(replica.id, message.term);
+    if (message.readiness !== "recovering") this.termPromises.recordPromise(replica.id, message.term);
     // Nothing to check for compacted entries: they were durable before they were compacted.
     if (message.match < running.log.base.index && message.match <= disk.lastIndex) return;
     const own = running.log.termAt(message.match);
-    check(own !== undefined && this.#has(replica, message.match, own), what);
+    check(own !== undefined && this.#hasEntry(replica, message.match, own), what);
   }
 
   /** Checks at the end of a run that every member's log contains all delivered entries, and that all logs are equal. */
-  finally(): void {
+  checkFinalState(): void {
     const members = this.#replicas.filter(({ id }) => this.members.some((member) => member.id === id));
     for (const replica of members) {
-      for (const [i, entry] of this.#delivered.entries()) {
+      for (const [i, entry] of this.#deliveredEntries.entries()) {
         if (i < replica.disk.base.index) continue;
         const own = replica.disk.entry(i + 1);
         check(

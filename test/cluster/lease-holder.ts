@@ -11,21 +11,21 @@ import type { LogCluster } from "./cluster.ts";
 import { LeaseSession } from "./lease-session.ts";
 
 /** Each lease session remembers the send times of this many of its latest renewal requests. */
-const requestsKept = 64;
+const rememberedRequestsMax = 64;
 /** If a replica has granted no lease for this long, the holder stops assuming that it is the leader, and reconnects. */
-const unansweredMs = 150;
+const leaderSilenceMsMax = 150;
 
-export class SimHolder {
+export class SimLeaseHolder {
   readonly machine: Machine;
   readonly #cluster: LogCluster;
   /** The lease session in which renewals are currently requested from the presumed leader. */
-  #requested: LeaseSession | undefined;
+  #requestedSession: LeaseSession | undefined;
   /**
    * The lease session that currently lets the holder answer from its cache. Its replica may no longer be the leader.
    */
-  #live: LeaseSession | undefined;
-  #answeredAt = 0;
-  #requests = 0;
+  #liveSession: LeaseSession | undefined;
+  #lastGrantAt = 0;
+  #lastRequestId = 0;
 
   constructor(name: string, cluster: LogCluster, rate: number) {
     this.machine = new Machine(cluster.schedule, { name, rate });
@@ -36,99 +36,104 @@ export class SimHolder {
    * Whether the holder's lease is still valid, so that it would answer from its cache, even if it is currently paused.
    */
   get wouldAnswer(): boolean {
-    return this.#live !== undefined && this.machine.clock < this.#live.until;
+    return this.#liveSession !== undefined && this.machine.clock < this.#liveSession.expiresAt;
   }
 
   /** The holder's cache reflects all entries up to this index. */
-  get floor(): number {
-    return present(this.#live, "a session").acknowledged;
+  get acknowledgedIndex(): number {
+    return present(this.#liveSession, "a session").acknowledgedIndex;
   }
 
   start(): void {
-    this.machine.begin();
+    this.machine.startProcess();
     this.#scheduleRequest();
   }
 
   crash(): void {
-    this.machine.end();
+    this.machine.endProcess();
     this.disconnect();
-    this.#live = undefined;
-    this.#requested = undefined;
+    this.#liveSession = undefined;
+    this.#requestedSession = undefined;
   }
 
   /** Resets the holder's connections to the replicas. */
   disconnect(): void {
-    this.#live?.close();
-    this.#requested?.close();
+    this.#liveSession?.close();
+    this.#requestedSession?.close();
   }
 
-  granted(session: LeaseSession, request: number, remainingMs: number, start: number | undefined): void {
+  onLeaseGranted(
+    session: LeaseSession,
+    request: number,
+    remainingMs: number,
+    start: number | undefined,
+  ): void {
     const { clock, name } = this.machine;
     const { schedule, invariants, coverage, broken } = this.#cluster;
-    const sentAt = session.sentAt.get(request);
-    if (session !== this.#requested || sentAt === undefined) return;
-    this.#answeredAt = clock;
-    session.acknowledged = Math.max(session.acknowledged, start ?? 0);
+    const sentAt = session.sentAtByRequest.get(request);
+    if (session !== this.#requestedSession || sentAt === undefined) return;
+    this.#lastGrantAt = clock;
+    session.acknowledgedIndex = Math.max(session.acknowledgedIndex, start ?? 0);
     const from = broken === "counts from the answer" ? clock : sentAt;
-    session.until = Math.max(session.until, from + remainingMs);
-    schedule.trace(() => `${name}: session ${session.id} lasts ${(session.until - clock).toFixed(1)} ms`);
-    if (session === this.#live || session.until <= clock) return;
-    const former = this.#live;
-    this.#live = session;
-    former?.tellLeader((server) => server.end(former));
+    session.expiresAt = Math.max(session.expiresAt, from + remainingMs);
+    schedule.trace(() => `${name}: session ${session.id} lasts ${(session.expiresAt - clock).toFixed(1)} ms`);
+    if (session === this.#liveSession || session.expiresAt <= clock) return;
+    const former = this.#liveSession;
+    this.#liveSession = session;
+    former?.sendToLeader((server) => server.endSession(former));
     coverage.reached("a session began");
-    invariants.mayAnswer(this);
+    invariants.checkHolderIsFresh(this);
   }
 
-  invalidated(session: LeaseSession, index: number, before: number): void {
-    if (session !== this.#live && session !== this.#requested) return;
-    assert(before <= session.acknowledged, () => `${this.machine.name} misses what is before ${index}`);
-    session.acknowledged = index;
-    session.tellLeader((server) => server.acknowledged(session, index));
+  onInvalidation(session: LeaseSession, index: number, before: number): void {
+    if (session !== this.#liveSession && session !== this.#requestedSession) return;
+    assert(before <= session.acknowledgedIndex, () => `${this.machine.name} misses what is before ${index}`);
+    session.acknowledgedIndex = index;
+    session.sendToLeader((server) => server.onAcknowledged(session, index));
   }
 
-  recalled(session: LeaseSession): void {
-    this.ended(session);
+  onLeaseRecalled(session: LeaseSession): void {
+    this.onSessionEnded(session);
     this.#cluster.coverage.reached("a session was recalled");
-    session.tellLeader((server) => server.end(session));
+    session.sendToLeader((server) => server.endSession(session));
   }
 
-  ended(session: LeaseSession): void {
-    if (session === this.#live) this.#live = undefined;
-    if (session === this.#requested) this.#requested = undefined;
+  onSessionEnded(session: LeaseSession): void {
+    if (session === this.#liveSession) this.#liveSession = undefined;
+    if (session === this.#requestedSession) this.#requestedSession = undefined;
   }
 
   #scheduleRequest(): void {
     const { schedule } = this.#cluster;
-    const ms = this.machine.trueMs(leaseTimes.renewEveryMs * (0.8 + 0.4 * schedule.random()));
+    const ms = this.machine.toTrueMs(leaseTimes.renewEveryMs * (0.8 + 0.4 * schedule.random()));
     schedule.runOn(this.machine, ms, "timer", () => {
-      this.#request();
+      this.#requestRenewal();
       this.#scheduleRequest();
     });
   }
 
-  #request(): void {
+  #requestRenewal(): void {
     const { clock } = this.machine;
-    if (this.#live !== undefined && !this.wouldAnswer) this.#expired(this.#live);
-    if (this.#requested === undefined || clock - this.#answeredAt > unansweredMs) {
-      this.#requested = this.#connect();
-      this.#answeredAt = clock;
+    if (this.#liveSession !== undefined && !this.wouldAnswer) this.#onLeaseExpired(this.#liveSession);
+    if (this.#requestedSession === undefined || clock - this.#lastGrantAt > leaderSilenceMsMax) {
+      this.#requestedSession = this.#connect();
+      this.#lastGrantAt = clock;
     }
-    const session = this.#requested;
+    const session = this.#requestedSession;
     if (session === undefined) return;
-    const request = ++this.#requests;
-    session.sentAt.set(request, clock);
-    session.sentAt.delete(request - requestsKept);
-    session.tellLeader((server) => server.renew(session, request));
+    const request = ++this.#lastRequestId;
+    session.sentAtByRequest.set(request, clock);
+    session.sentAtByRequest.delete(request - rememberedRequestsMax);
+    session.sendToLeader((server) => server.renew(session, request));
   }
 
-  #expired(session: LeaseSession): void {
-    this.ended(session);
+  #onLeaseExpired(session: LeaseSession): void {
+    this.onSessionEnded(session);
     const { replica } = session;
     const lease = replica.leads ? replica.running.leaderState?.leases.get(session.id) : undefined;
     if (lease !== undefined && lease.acknowledged < replica.running.log.lastIndex)
       this.#cluster.coverage.reached("a lease expired at its holder while entries waited for it");
-    session.tellLeader((server) => server.end(session));
+    session.sendToLeader((server) => server.endSession(session));
   }
 
   /**

@@ -11,62 +11,63 @@ export class LeaseServer {
   readonly #replica: SimReplica;
   /** The lease sessions that the Raft core may still renew. */
   readonly #sessions = new Set<LeaseSession>();
-  #granted: number | undefined;
+  #grantedLeaseMs: number | undefined;
   /** The index of the last proposed entry that was announced to lease holders. Membership entries are not announced. */
-  #lastAppended = 0;
+  #lastAppendedIndex = 0;
 
   constructor(replica: SimReplica) {
     this.#replica = replica;
   }
 
   /** Forgets all lease sessions, because those of an earlier Raft term are no longer valid. */
-  newTerm(): void {
+  resetForNewTerm(): void {
     this.#sessions.clear();
-    this.#lastAppended = 0;
+    this.#lastAppendedIndex = 0;
   }
 
   renew(session: LeaseSession, request: number): void {
     const isFresh = !session.wasGranted;
-    const remainingMs = isFresh || this.#sessions.has(session) ? this.#ask(session.id, isFresh) : undefined;
+    const remainingMs =
+      isFresh || this.#sessions.has(session) ? this.#requestLeaseFromCore(session.id, isFresh) : undefined;
     if (remainingMs === undefined) {
       this.#sessions.delete(session);
-      if (!isFresh) session.tellHolder((holder) => holder.ended(session));
+      if (!isFresh) session.sendToHolder((holder) => holder.onSessionEnded(session));
       return;
     }
     session.wasGranted = true;
     this.#sessions.add(session);
     const start = isFresh ? this.#replica.running.log.lastIndex : undefined;
-    session.tellHolder((holder) => holder.granted(session, request, remainingMs, start));
+    session.sendToHolder((holder) => holder.onLeaseGranted(session, request, remainingMs, start));
   }
 
-  #ask(holder: number, fresh: boolean): number | undefined {
-    this.#granted = undefined;
+  #requestLeaseFromCore(holder: number, fresh: boolean): number | undefined {
+    this.#grantedLeaseMs = undefined;
     this.#replica.step({ kind: "lease", holder, fresh });
-    return this.#granted;
+    return this.#grantedLeaseMs;
   }
 
   /** Called when the Raft core grants the requested lease. */
-  granted(remainingMs: number): void {
-    this.#granted = remainingMs;
+  onLeaseGranted(remainingMs: number): void {
+    this.#grantedLeaseMs = remainingMs;
   }
 
-  acknowledged(session: LeaseSession, index: number): void {
+  onAcknowledged(session: LeaseSession, index: number): void {
     if (!this.#sessions.has(session)) return;
     this.#replica.step({ kind: "lease-acknowledged", holder: session.id, through: logIndex(index) });
   }
 
-  end(session: LeaseSession): void {
+  endSession(session: LeaseSession): void {
     if (this.#sessions.delete(session)) this.#replica.step({ kind: "lease-ended", holder: session.id });
   }
 
-  appended(index: number): void {
-    const before = this.#lastAppended;
-    this.#lastAppended = index;
+  onEntryAppended(index: number): void {
+    const before = this.#lastAppendedIndex;
+    this.#lastAppendedIndex = index;
     for (const session of this.#sessions)
-      session.tellHolder((holder) => holder.invalidated(session, index, before));
+      session.sendToHolder((holder) => holder.onInvalidation(session, index, before));
   }
 
-  recall(): void {
-    for (const session of this.#sessions) session.tellHolder((holder) => holder.recalled(session));
+  recallAllLeases(): void {
+    for (const session of this.#sessions) session.sendToHolder((holder) => holder.onLeaseRecalled(session));
   }
 }

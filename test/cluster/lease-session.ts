@@ -5,23 +5,23 @@
  */
 import { Channel } from "../../lab/sim/machines/network.ts";
 import type { LogCluster } from "./cluster.ts";
-import type { SimHolder } from "./lease-holder.ts";
+import type { SimLeaseHolder } from "./lease-holder.ts";
 import type { LeaseServer } from "./lease-server.ts";
 import type { SimReplica } from "./replica.ts";
 
 export class LeaseSession {
   /** The id by which the Raft core knows the holder. It is never reused. */
   readonly id: number;
-  readonly holder: SimHolder;
+  readonly holder: SimLeaseHolder;
   readonly replica: SimReplica;
   /** Whether the leader has ever granted this session a lease. */
   wasGranted = false;
   /** The last log index that the holder has acknowledged. Its cache contains no state older than that entry. */
-  acknowledged = 0;
+  acknowledgedIndex = 0;
   /** The time at which the lease expires, by the holder's clock. */
-  until = 0;
+  expiresAt = 0;
   /** The send times of the holder's latest renewal requests, by its own clock, keyed by request number. */
-  readonly sentAt = new Map<number, number>();
+  readonly sentAtByRequest = new Map<number, number>();
   readonly #cluster: LogCluster;
   readonly #incarnation: number;
   readonly #toLeader: Channel;
@@ -30,9 +30,9 @@ export class LeaseSession {
    * Set once the connection is closed. With "in order", messages in transit still arrive; with "at once", they are
    * lost.
    */
-  #closed: "in order" | "at once" | undefined;
+  #closeMode: "in order" | "at once" | undefined;
 
-  constructor(id: number, cluster: LogCluster, holder: SimHolder, replica: SimReplica) {
+  constructor(id: number, cluster: LogCluster, holder: SimLeaseHolder, replica: SimReplica) {
     this.id = id;
     this.#cluster = cluster;
     this.holder = holder;
@@ -43,11 +43,11 @@ export class LeaseSession {
   }
 
   /** Sends a message to the leader, which runs `act` when it arrives. */
-  tellLeader(act: (server: LeaseServer) => void): void {
-    if (this.#closed !== undefined) return;
+  sendToLeader(act: (server: LeaseServer) => void): void {
+    if (this.#closeMode !== undefined) return;
     const { replica } = this;
     this.#cluster.network.carry(this.#toLeader, () => {
-      if (this.#closed === "at once" || replica.incarnation !== this.#incarnation) return;
+      if (this.#closeMode === "at once" || replica.incarnation !== this.#incarnation) return;
       replica.machine.deliver(() => act(replica.leaseServer), this.#toLeader);
     });
   }
@@ -56,12 +56,12 @@ export class LeaseSession {
    * Sends a message to the holder, which runs `act` when it arrives. If the replica is paused, it sends when it
    * resumes.
    */
-  tellHolder(act: (holder: SimHolder) => void): void {
+  sendToHolder(act: (holder: SimLeaseHolder) => void): void {
     const { holder, replica } = this;
     const send = (): void => {
-      if (this.#closed !== undefined) return;
+      if (this.#closeMode !== undefined) return;
       this.#cluster.network.carry(this.#toHolder, () => {
-        if (this.#closed !== "at once") holder.machine.deliver(() => act(holder), this);
+        if (this.#closeMode !== "at once") holder.machine.deliver(() => act(holder), this);
       });
     };
     replica.machine.deliver(send, this.#toHolder);
@@ -71,11 +71,12 @@ export class LeaseSession {
    * Closes the connection. Only the holder is notified, because a correct leader does not react to a closed connection.
    */
   close(): void {
-    if (this.#closed !== undefined) return;
+    if (this.#closeMode !== undefined) return;
     const { schedule, network, broken } = this.#cluster;
     const { holder, replica } = this;
-    this.#closed = schedule.chance(0.5) ? "at once" : "in order";
-    if (broken === "ends with its connection") replica.machine.deliver(() => replica.leaseServer.end(this));
-    network.carry(this.#toHolder, () => holder.machine.deliver(() => holder.ended(this), this));
+    this.#closeMode = schedule.chance(0.5) ? "at once" : "in order";
+    if (broken === "ends with its connection")
+      replica.machine.deliver(() => replica.leaseServer.endSession(this));
+    network.carry(this.#toHolder, () => holder.machine.deliver(() => holder.onSessionEnded(this), this));
   }
 }

@@ -17,53 +17,59 @@ import type { SimReplica } from "./replica.ts";
  */
 const agreementTimeoutMs = 24_000;
 /** For this long after its disk last hung, a replica is neither promoted to voter nor made the leader. */
-const suspectMs = raftTimes.diskSuspectMs;
-const highestLeadsMs = 30_000 + suspectMs;
+const diskSuspectMs = raftTimes.diskSuspectMs;
+const highestIdLeadsTimeoutMs = 30_000 + diskSuspectMs;
 /** The time allowed for committing an entry without faults, on top of waiting for a lease to expire. */
-const commitMs = 400;
-const leaseExpiryTimeoutMs = leaseTimes.leaseMs * leaseTimes.driftMargin + commitMs;
+const commitTimeoutMs = 400;
+const leaseExpiryTimeoutMs = leaseTimes.leaseMs * leaseTimes.driftMargin + commitTimeoutMs;
 
 export function reachAgreement(cluster: LogCluster, clients: Clients): void {
   const { schedule, invariants } = cluster;
   const end = schedule.now + agreementTimeoutMs;
-  runUntil(cluster, end, "one leader that may append", () => agreedLeader(cluster) !== undefined);
+  runUntil(cluster, end, "one leader that may append", () => findAgreedLeader(cluster) !== undefined);
   clients.stop();
   // Propose again in each new term, because a delayed message may still depose the leader, and lose its proposal.
   let term = 0;
   let target = Number.POSITIVE_INFINITY;
   runUntil(cluster, end, "a new entry everywhere", () => {
-    const leader = agreedLeader(cluster);
+    const leader = findAgreedLeader(cluster);
     if (leader !== undefined && leader.running.term !== term) {
       term = leader.running.term;
       clients.propose(leader);
       target = leader.running.log.lastIndex;
     }
     return (
-      leader !== undefined && membersOf(cluster, leader).every(({ running }) => running.delivered >= target)
+      leader !== undefined &&
+      membersKnownToLeader(cluster, leader).every(({ running }) => running.delivered >= target)
     );
   });
   runUntil(cluster, end, "everyone is whole", () => {
-    const leader = agreedLeader(cluster);
-    return leader !== undefined && membersOf(cluster, leader).every(isFullyRecovered);
+    const leader = findAgreedLeader(cluster);
+    return leader !== undefined && membersKnownToLeader(cluster, leader).every(isFullyRecovered);
   });
-  runUntil(cluster, end + suspectMs, "every member is a voter", () => {
-    const leader = agreedLeader(cluster);
+  runUntil(cluster, end + diskSuspectMs, "every member is a voter", () => {
+    const leader = findAgreedLeader(cluster);
     return leader?.running.log.members?.every(({ role }) => role === "voter") === true;
   });
-  runUntil(cluster, schedule.now + highestLeadsMs, "the highest id leads, and all logs are equal", () => {
-    const leader = agreedLeader(cluster);
-    if (leader === undefined) return false;
-    if (leader.running.term !== term) {
-      term = leader.running.term;
-      clients.propose(leader);
-    }
-    const members = membersOf(cluster, leader);
-    const through = leader.running.log.lastIndex;
-    return members.at(-1) === leader && members.every((replica) => hasAllEntries(replica, through));
-  });
-  const highest = present(agreedLeader(cluster), "a leader");
+  runUntil(
+    cluster,
+    schedule.now + highestIdLeadsTimeoutMs,
+    "the highest id leads, and all logs are equal",
+    () => {
+      const leader = findAgreedLeader(cluster);
+      if (leader === undefined) return false;
+      if (leader.running.term !== term) {
+        term = leader.running.term;
+        clients.propose(leader);
+      }
+      const members = membersKnownToLeader(cluster, leader);
+      const through = leader.running.log.lastIndex;
+      return members.at(-1) === leader && members.every((replica) => hasAllEntries(replica, through));
+    },
+  );
+  const highest = present(findAgreedLeader(cluster), "a leader");
   checkCommitWithoutHolders(cluster, clients, highest);
-  invariants.finally();
+  invariants.checkFinalState();
   clients.read(highest);
   runUntil(cluster, schedule.now + 500, "a read is served", () => !highest.isReading);
 }
@@ -74,7 +80,7 @@ export function reachAgreement(cluster: LogCluster, clients: Clients): void {
  * leadership to a replica whose disk has just begun to hang, and tries again. Finally, the new leader waits for the old
  * leases to expire.
  */
-const answersWithinMs =
+const answerTimeoutMs =
   raftTimes.diskHangsLongMs + 1_000 + 2 * raftTimes.electionTimeoutMinMs + leaseTimes.leaseMs + 500;
 
 /**
@@ -92,7 +98,7 @@ export function watchAnswers({ schedule, replicas }: LogCluster, clients: Client
     );
     if (delivered > answered) since = schedule.now;
     answered = Math.max(answered, delivered);
-    assert(schedule.now - since < answersWithinMs, () => `no client was answered since ${since}`);
+    assert(schedule.now - since < answerTimeoutMs, () => `no client was answered since ${since}`);
     schedule.after(10, watch);
   };
   schedule.after(2_000, watch);
@@ -129,7 +135,9 @@ function checkCommitWithoutHolders(cluster: LogCluster, clients: Clients, leader
   }
   clients.propose(leader);
   runUntil(cluster, schedule.now + leaseExpiryTimeoutMs, "a commit outlives its leases", () =>
-    membersOf(cluster, leader).every((replica) => hasAllEntries(replica, leader.running.log.lastIndex)),
+    membersKnownToLeader(cluster, leader).every((replica) =>
+      hasAllEntries(replica, leader.running.log.lastIndex),
+    ),
   );
 }
 
@@ -137,12 +145,12 @@ function checkCommitWithoutHolders(cluster: LogCluster, clients: Clients, leader
  * Returns the leader, if all members of its group recognise it, and otherwise `undefined`. If several replicas believe
  * they lead, only the one with the highest term is considered.
  */
-function agreedLeader(cluster: LogCluster): SimReplica | undefined {
+function findAgreedLeader(cluster: LogCluster): SimReplica | undefined {
   const leaders = cluster.replicas.filter((replica) => replica.leads && mayAppend(replica.running));
   const leader = leaders.toSorted((a, b) => a.running.term - b.running.term).at(-1);
   if (leader === undefined) return undefined;
   const { id, running } = leader;
-  return membersOf(cluster, leader).every(
+  return membersKnownToLeader(cluster, leader).every(
     (each) => each.machine.isRunning && each.running.leader === id && each.running.term === running.term,
   )
     ? leader
@@ -150,7 +158,7 @@ function agreedLeader(cluster: LogCluster): SimReplica | undefined {
 }
 
 /** Returns the replicas that are members according to the leader, in ascending order of id. */
-function membersOf({ replicas }: LogCluster, leader: SimReplica): readonly SimReplica[] {
+function membersKnownToLeader({ replicas }: LogCluster, leader: SimReplica): readonly SimReplica[] {
   const { members } = leader.running.log;
   return replicas.filter(({ id }) => members?.some((member) => member.id === id));
 }
@@ -163,7 +171,7 @@ function isFullyRecovered({ running, store, disk }: SimReplica): boolean {
 }
 
 function hasAllEntries({ running, disk }: SimReplica, through: number): boolean {
-  return running.delivered === through && disk.lastIndex === through && disk.pending.length === 0;
+  return running.delivered === through && disk.lastIndex === through && disk.pendingWrites.length === 0;
 }
 
 function runUntil({ schedule }: LogCluster, end: number, what: string, condition: () => boolean): void {

@@ -16,28 +16,32 @@ export class LogFaults {
   readonly nemesis: Nemesis;
   readonly #cluster: LogCluster;
   /** Whether this run injects faults only into lease holders, and none into the replicas or the links between them. */
-  readonly sparesReplicas: boolean;
+  readonly targetsOnlyHolders: boolean;
   /** The probability of injecting a fault right after a critical event, such as an election or a log truncation. */
-  readonly #strikeChance: number;
-  readonly #losses: LossProfile;
-  #transferSpoiled = false;
+  readonly #timedFaultChance: number;
+  readonly #lossProfile: LossProfile;
+  #hasDisturbedTransfer = false;
 
   constructor(cluster: LogCluster) {
     const { schedule, holders } = cluster;
     this.#cluster = cluster;
-    const kinds: readonly Fault[] = [...Object.values(commonFaults), this.#loseStoreAhead, this.#disconnect];
+    const kinds: readonly Fault[] = [
+      ...Object.values(commonFaults),
+      this.#isolateLeaderAndLoseStore,
+      this.#disconnectHolder,
+    ];
     const share = schedule.pick([0.25, 0.5, 1]);
     const drawn = kinds.filter(() => schedule.chance(share));
-    this.sparesReplicas = schedule.chance(0.1) && holders.length > 0;
-    this.#strikeChance = this.sparesReplicas ? 0 : schedule.pick([0, 0.05, 0.3]);
-    this.#losses = { cut: schedule.pick([0, 0.3, 0.9]), loss: schedule.pick([0, 0.1, 0.4]) };
+    this.targetsOnlyHolders = schedule.chance(0.1) && holders.length > 0;
+    this.#timedFaultChance = this.targetsOnlyHolders ? 0 : schedule.pick([0, 0.05, 0.3]);
+    this.#lossProfile = { cut: schedule.pick([0, 0.3, 0.9]), loss: schedule.pick([0, 0.1, 0.4]) };
     const profile = { everyMs: schedule.pick([60, 200, 500, 1_500]), duration: 0.3, all: 0.3 };
     this.nemesis = new Nemesis(
       cluster,
-      this.sparesReplicas
+      this.targetsOnlyHolders
         ? {
             ...profile,
-            faults: [commonFaults.kill, commonFaults.pause, this.#disconnect],
+            faults: [commonFaults.kill, commonFaults.pause, this.#disconnectHolder],
             target: () => schedule.pick(holders).machine,
           }
         : { ...profile, faults: drawn.length > 0 ? drawn : kinds },
@@ -46,10 +50,11 @@ export class LogFaults {
 
   start(): void {
     const cluster = this.#cluster;
-    cluster.losses = this.#losses;
+    cluster.losses = this.#lossProfile;
     cluster.onEffect = (replica, effect) => this.#onEffect(replica, effect);
     cluster.onInstalled = ({ machine }) => {
-      if (!this.nemesis.isOver && cluster.schedule.chance(2 * this.#strikeChance)) this.nemesis.kill(machine);
+      if (!this.nemesis.isOver && cluster.schedule.chance(2 * this.#timedFaultChance))
+        this.nemesis.kill(machine);
     };
     this.nemesis.start();
   }
@@ -58,27 +63,27 @@ export class LogFaults {
    * A fault that isolates the leader, so that it writes entries that nobody else has, and then destroys its state
    * store. With the newest log, that replica may have to lead again without a complete state machine.
    */
-  readonly #loseStoreAhead: Fault = (nemesis) => {
+  readonly #isolateLeaderAndLoseStore: Fault = (nemesis) => {
     const { leader } = this.#cluster;
     if (leader === undefined) return;
     commonFaults.isolate(nemesis, leader.machine);
     nemesis.later(50, () => {
       if (!leader.machine.isRunning) return;
-      this.#cluster.crash(leader, { ...this.#losses, loss: 1, only: "store" });
-      nemesis.restartAfter(leader.machine, nemesis.durationMs(10, 300, 3_000));
+      this.#cluster.crash(leader, { ...this.#lossProfile, loss: 1, only: "store" });
+      nemesis.restartAfter(leader.machine, nemesis.drawDurationMs(10, 300, 3_000));
     });
   };
 
   /** A fault that resets the connections of a random lease holder. */
-  readonly #disconnect: Fault = () => {
+  readonly #disconnectHolder: Fault = () => {
     const { schedule, holders } = this.#cluster;
     if (holders.length > 0) schedule.pick(holders).disconnect();
   };
 
   #onEffect(replica: SimReplica, effect: Effect): void {
     if (effect.kind === "leases-recalled") this.#pauseHolder();
-    if (this.nemesis.isOver) return this.#spoilTransfer(replica, effect);
-    if (this.#strikeChance === 0) return;
+    if (this.nemesis.isOver) return this.#disturbTransfer(replica, effect);
+    if (this.#timedFaultChance === 0) return;
     const { schedule } = this.#cluster;
     if (effect.kind === "send") return this.#pauseAfterSending(replica, effect);
     if (effect.kind === "lease-granted") return this.#pauseBeforeGrant(replica);
@@ -90,7 +95,7 @@ export class LogFaults {
       effect.kind === "leases-recalled" ||
       (effect.kind === "event" && effect.event.kind !== "quorum-lost") ||
       (effect.kind === "persist" && effect.hardState !== undefined);
-    if (!isCritical || !schedule.chance(this.#strikeChance)) return;
+    if (!isCritical || !schedule.chance(this.#timedFaultChance)) return;
     this.nemesis.later(schedule.random() * 4, () => {
       const fault = schedule.chance(0.4) ? commonFaults.kill : schedule.pick(this.nemesis.profile.faults);
       this.nemesis.inject(fault, replica.machine);
@@ -103,7 +108,7 @@ export class LogFaults {
    */
   #pauseAfterSending({ machine }: SimReplica, { message }: Effect & { readonly kind: "send" }): void {
     const { schedule } = this.#cluster;
-    if (message.kind !== "append" || !schedule.chance(this.#strikeChance * 0.05)) return;
+    if (message.kind !== "append" || !schedule.chance(this.#timedFaultChance * 0.05)) return;
     this.nemesis.later(0, () => this.nemesis.pause(machine, 300 + schedule.random() * 1_200));
   }
 
@@ -113,7 +118,7 @@ export class LogFaults {
    */
   #pauseBeforeGrant({ machine }: SimReplica): void {
     const { schedule, coverage } = this.#cluster;
-    if (!schedule.chance(this.#strikeChance * 0.02)) return;
+    if (!schedule.chance(this.#timedFaultChance * 0.02)) return;
     coverage.reached("a leader was paused between granting and sending a lease");
     this.nemesis.pause(machine, schedule.pick([50, 300, 1_000]) * schedule.random());
   }
@@ -128,18 +133,19 @@ export class LogFaults {
    * Disturbs one leadership transfer after the other faults have ended, because transfers are rare before then. It
    * drops the leader's TimeoutNow message, or delays it until the leader has given up the transfer.
    */
-  #spoilTransfer(replica: SimReplica, effect: Effect): void {
-    if (effect.kind !== "event" || effect.event.kind !== "transfer-started" || this.#transferSpoiled) return;
+  #disturbTransfer(replica: SimReplica, effect: Effect): void {
+    if (effect.kind !== "event" || effect.event.kind !== "transfer-started" || this.#hasDisturbedTransfer)
+      return;
     const { to } = effect.event;
     // Disturb only the final transfer, to the voter with the highest id, because the liveness deadline leaves time to
     // repeat it.
     if (to !== replica.running.log.members?.findLast(({ role }) => role === "voter")?.id) return;
-    this.#transferSpoiled = true;
+    this.#hasDisturbedTransfer = true;
     const { schedule, network, replicas } = this.#cluster;
     const target = replicas[to - 1]?.machine;
     if (target === undefined || !schedule.chance(0.3)) return;
     const ms = 2 * raftTimes.electionTimeoutMinMs + 100;
-    if (schedule.chance(0.5)) network.slow(target, ms + 300);
+    if (schedule.chance(0.5)) network.slowDownMachine(target, ms + 300);
     else network.cut(replica.machine, target);
     schedule.after(ms, () => network.heal());
   }

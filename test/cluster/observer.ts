@@ -5,7 +5,7 @@
 
 import type { Coverage } from "../../lab/sim/world/coverage.ts";
 import type { ReplicaId } from "../../src/lib/units.ts";
-import { diskHangs } from "../../src/replication/raft/disk-health.ts";
+import { isDiskHung } from "../../src/replication/raft/disk-health.ts";
 import type { Effect, Input } from "../../src/replication/raft/effect.ts";
 import {
   isVoter,
@@ -13,7 +13,7 @@ import {
   type MembershipChange,
   voterCount,
 } from "../../src/replication/raft/membership.ts";
-import { changeRefusal } from "../../src/replication/raft/membership-changes.ts";
+import { findChangeRefusal } from "../../src/replication/raft/membership-changes.ts";
 import type { Message } from "../../src/replication/raft/message.ts";
 import { countsTowardMajority } from "../../src/replication/raft/progress.ts";
 import type { LeaderState, Raft } from "../../src/replication/raft/raft.ts";
@@ -21,49 +21,49 @@ import type { LogDisk } from "./disk.ts";
 import type { SimStore } from "./store.ts";
 import { isVote } from "./term-promises.ts";
 
-export class Observer {
+export class CoverageObserver {
   readonly #coverage: Coverage;
-  #term = 0;
+  #termBeforeStep = 0;
   #wasLeader = false;
   #wasDoubtful = false;
   /** The term of the last election that this replica started because of a leadership transfer. */
   #transferTerm = 0;
-  #commit = 0;
-  #commitsFrom = 0;
+  #commitBeforeStep = 0;
+  #formerLeasesExpireAt = 0;
   /**
    * Whether, at the previous step, an entry was on a majority but still waited for a lease holder's acknowledgement.
    */
-  #waited = false;
-  #recovered = true;
-  #members: Membership | undefined;
-  #membersFrom = 0;
+  #commitWaitedForLease = false;
+  #hasRecovered = true;
+  #membersBeforeStep: Membership | undefined;
+  #membersFromBeforeStep = 0;
 
   constructor(coverage: Coverage) {
     this.#coverage = coverage;
   }
 
-  started(disk: LogDisk, store: SimStore): void {
+  onReplicaStarted(disk: LogDisk, store: SimStore): void {
     if (store.copying) this.#coverage.reached("copying a snapshot began again after a crash");
-    if (disk.recovering && !this.#recovered) this.#coverage.reached("a recovery began again");
-    this.#recovered = !disk.recovering;
+    if (disk.recovering && !this.#hasRecovered) this.#coverage.reached("a recovery began again");
+    this.#hasRecovered = !disk.recovering;
   }
 
   /** Called before the Raft core handles an input. Saves the state that `after` compares with, and records coverage. */
   before(raft: Raft, input: Input): void {
     const coverage = this.#coverage;
-    this.#commit = raft.commit;
-    this.#commitsFrom = raft.leaderState?.formerLeasesExpireAt ?? 0;
-    this.#term = raft.term;
+    this.#commitBeforeStep = raft.commit;
+    this.#formerLeasesExpireAt = raft.leaderState?.formerLeasesExpireAt ?? 0;
+    this.#termBeforeStep = raft.term;
     this.#wasLeader = raft.role === "leader";
     this.#wasDoubtful = raft.doubtful;
-    this.#members = raft.log.members;
-    this.#membersFrom = raft.log.membersFrom;
-    if (input.kind === "change-membership") this.#asked(raft, input.change);
+    this.#membersBeforeStep = raft.log.members;
+    this.#membersFromBeforeStep = raft.log.membersFrom;
+    if (input.kind === "change-membership") this.#observeChangeRequest(raft, input.change);
     if (input.kind === "tick") {
       if (raft.role === "candidate" && raft.now >= raft.electionAt)
         coverage.reached("an election without a winner");
       const transfer = raft.leaderState?.transfer;
-      if (raft.leaderState !== undefined && transfer === undefined && diskHangs(raft))
+      if (raft.leaderState !== undefined && transfer === undefined && isDiskHung(raft))
         coverage.reached("a leader with a hung disk continued to lead");
       if (transfer !== undefined && raft.now >= transfer.deadline) coverage.reached("transfer aborted");
       for (const progress of raft.leaderState?.progress.values() ?? []) {
@@ -101,11 +101,11 @@ export class Observer {
   /** Called after the Raft core has handled an input. Records the situations that this step reached. */
   after(raft: Raft, input: Input, effects: readonly Effect[]): void {
     const coverage = this.#coverage;
-    if (input.kind === "message" && input.message.kind === "timeout-now" && raft.term > this.#term)
+    if (input.kind === "message" && input.message.kind === "timeout-now" && raft.term > this.#termBeforeStep)
       this.#transferTerm = raft.term;
     const leads = raft.role === "leader";
     if (raft.leaderState !== undefined && raft.config.leaseMs > 0)
-      this.#leases(raft, raft.leaderState, input.kind === "tick");
+      this.#observeLeases(raft, raft.leaderState, input.kind === "tick");
     if (leads && !this.#wasLeader) {
       coverage.reached("elected");
       if ([...raft.ballots.values()].includes("abstained"))
@@ -114,9 +114,15 @@ export class Observer {
       if (this.#transferTerm === raft.term) coverage.reached("transfer completed");
     }
     const { members, membersFrom } = raft.log;
-    if (leads && this.#wasLeader && members === this.#members && membersFrom > this.#membersFrom)
+    if (
+      leads &&
+      this.#wasLeader &&
+      members === this.#membersBeforeStep &&
+      membersFrom > this.#membersFromBeforeStep
+    )
       coverage.reached("a leader repeated the members");
-    if (this.#wasLeader && !leads && raft.term > this.#term) coverage.reached("a stale leader deposed");
+    if (this.#wasLeader && !leads && raft.term > this.#termBeforeStep)
+      coverage.reached("a stale leader deposed");
     if (leads && raft.commit > raft.durable)
       coverage.reached("the commit index was ahead of the leader's disk");
     if (this.#wasDoubtful && !raft.doubtful) coverage.reached("a doubtful replica caught up");
@@ -129,7 +135,7 @@ export class Observer {
       coverage.reached("a snapshot was installed that the log already covered");
     for (const effect of effects) {
       if (effect.kind === "fetch") coverage.reached("entries fetched from disk");
-      if (effect.kind === "membership") this.#changed(raft, effect.members, effects);
+      if (effect.kind === "membership") this.#observeMembershipChange(raft, effect.members, effects);
       if (effect.kind === "read-ready") coverage.reached("read served");
       if (effect.kind === "read-refused") coverage.reached("read refused");
       if (effect.kind === "truncated") coverage.reached("suffix truncated");
@@ -139,14 +145,14 @@ export class Observer {
       if (effect.kind === "behind") coverage.reached("a follower needed a snapshot");
       if (effect.kind === "reset") coverage.reached("a log was reset to continue after a snapshot");
       if (effect.kind === "recovered") {
-        this.#recovered = true;
+        this.#hasRecovered = true;
         coverage.reached("a recovery finished");
       }
       if (effect.kind === "send" && effect.message.kind === "recover-grant")
         coverage.reached("a barrier was granted");
       if (effect.kind === "send" && effect.message.kind === "timeout-now" && !raft.stateMachineReady)
         coverage.reached("a leader without a complete state transferred leadership");
-      if (effect.kind === "send" && effect.message.kind === "timeout-now" && diskHangs(raft))
+      if (effect.kind === "send" && effect.message.kind === "timeout-now" && isDiskHung(raft))
         coverage.reached("a leader with a hung disk transferred leadership");
       if (effect.kind !== "event") continue;
       if (effect.event.kind === "transfer-started") coverage.reached("transfer started");
@@ -155,7 +161,7 @@ export class Observer {
   }
 
   /** Records for coverage why a requested membership change is about to be refused, if it is. */
-  #asked(raft: Raft, change: MembershipChange): void {
+  #observeChangeRequest(raft: Raft, change: MembershipChange): void {
     const seen = {
       "too-early": "a change was requested too early",
       "no-majority": "a change would have left no majority",
@@ -164,14 +170,14 @@ export class Observer {
       "not-leading": undefined,
       pointless: undefined,
     } as const;
-    const refusal = changeRefusal(raft, change);
+    const refusal = findChangeRefusal(raft, change);
     const situation = refusal === undefined ? undefined : seen[refusal];
     if (situation !== undefined) this.#coverage.reached(situation);
   }
 
-  #changed(raft: Raft, members: Membership | undefined, effects: readonly Effect[]): void {
+  #observeMembershipChange(raft: Raft, members: Membership | undefined, effects: readonly Effect[]): void {
     const coverage = this.#coverage;
-    const before = this.#members;
+    const before = this.#membersBeforeStep;
     if (members === undefined) coverage.reached("a replica did not know the members");
     if (members === undefined || before === undefined) return;
     if (effects.some(({ kind }) => kind === "truncated"))
@@ -183,7 +189,7 @@ export class Observer {
     else if (members.length > before.length) coverage.reached("a learner was added");
   }
 
-  sent(raft: Raft, message: Message, removed: ReadonlySet<ReplicaId>): void {
+  onMessageSent(raft: Raft, message: Message, removed: ReadonlySet<ReplicaId>): void {
     const { id } = raft.config;
     if (message.kind === "vote-request" && removed.has(id))
       this.#coverage.reached("a removed member asked for votes");
@@ -196,29 +202,29 @@ export class Observer {
       this.#coverage.reached("a voter did not know that it is one");
   }
 
-  #leases(raft: Raft, leaderState: LeaderState, tick: boolean): void {
+  #observeLeases(raft: Raft, leaderState: LeaderState, tick: boolean): void {
     const coverage = this.#coverage;
     const waits = raft.now < leaderState.formerLeasesExpireAt;
-    if (this.#wasLeader && this.#commitsFrom > raft.now && !waits)
+    if (this.#wasLeader && this.#formerLeasesExpireAt > raft.now && !waits)
       coverage.reached("a late vote reported drained leases");
-    if (raft.commit > this.#commit && this.#waited && tick)
+    if (raft.commit > this.#commitBeforeStep && this.#commitWaitedForLease && tick)
       coverage.reached("a commit waited until a lease expired");
-    this.#waited = false;
-    if (raft.commit === raft.log.lastIndex || !heldByMajority(raft, leaderState, raft.commit + 1)) return;
+    this.#commitWaitedForLease = false;
+    if (raft.commit === raft.log.lastIndex || !isStoredOnMajority(raft, leaderState, raft.commit + 1)) return;
     if (waits) {
       coverage.reached("a new leader waited for former leases");
       return;
     }
     for (const lease of leaderState.leases.values()) {
       if (lease.acknowledged > raft.commit || lease.expiresAt <= raft.now) continue;
-      this.#waited = true;
+      this.#commitWaitedForLease = true;
       coverage.reached("a commit waited for an acknowledgement");
       return;
     }
   }
 }
 
-function heldByMajority(raft: Raft, leaderState: LeaderState, index: number): boolean {
+function isStoredOnMajority(raft: Raft, leaderState: LeaderState, index: number): boolean {
   let holding = raft.durable >= index ? 1 : 0;
   for (const progress of leaderState.progress.values())
     if (countsTowardMajority(progress) && progress.match >= index) holding++;

@@ -13,7 +13,7 @@ import {
 } from "../../src/replication/raft/membership.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { SimReplica } from "./replica.ts";
-import { askForChange } from "./rule-breaker.ts";
+import { requestMembershipChange } from "./rule-breaker.ts";
 
 const votersMax = 7;
 
@@ -31,36 +31,36 @@ export class Operator {
   }
 
   start(): void {
-    if (this.#everyMs > 0) this.#later();
+    if (this.#everyMs > 0) this.#scheduleNextChange();
   }
 
   stop(): void {
     this.#stopped = true;
   }
 
-  #later(): void {
+  #scheduleNextChange(): void {
     const { schedule } = this.#cluster;
     schedule.after(schedule.random() * 2 * this.#everyMs, () => {
       if (this.#stopped) return;
-      this.#act();
-      this.#later();
+      this.#requestRandomChange();
+      this.#scheduleNextChange();
     });
   }
 
-  #act(): void {
+  #requestRandomChange(): void {
     const { schedule, replicas } = this.#cluster;
-    this.#stopRemoved();
+    this.#stopRemovedReplicas();
     const leaders = replicas.filter((replica) => replica.leads && !replica.machine.isPaused);
     const leader = leaders.length === 0 ? undefined : schedule.pick(leaders);
     const members = leader?.running.log.members;
     if (leader === undefined || members === undefined) return;
-    const change = this.#choose(members);
+    const change = this.#chooseChange(members);
     if (change === undefined) return;
     schedule.trace(() => `== ${change.kind} ${change.id}, asked of ${leader.id}`);
-    askForChange(this.#cluster, leader, change);
+    requestMembershipChange(this.#cluster, leader, change);
   }
 
-  #choose(members: Membership): MembershipChange | undefined {
+  #chooseChange(members: Membership): MembershipChange | undefined {
     const { schedule, replicas } = this.#cluster;
     const learners = members.filter(({ role }) => role === "learner");
     if (learners.length > 0 && schedule.chance(0.2))
@@ -70,7 +70,7 @@ export class Operator {
     );
     const grows = schedule.chance(voterCount(members) < 3 ? 0.8 : 0.5);
     if (grows && fresh !== undefined && members.length < votersMax) {
-      this.#begin(fresh);
+      this.#startJoiningReplica(fresh);
       return { kind: "add", id: fresh.id, address: "" };
     }
     const { id } = schedule.pick(members);
@@ -83,7 +83,7 @@ export class Operator {
   }
 
   /** Starts a joining replica's process after a random delay, so either before or after it becomes a member. */
-  #begin(fresh: SimReplica): void {
+  #startJoiningReplica(fresh: SimReplica): void {
     const { schedule } = this.#cluster;
     if (fresh.shouldRun) return;
     fresh.shouldRun = true;
@@ -92,10 +92,10 @@ export class Operator {
     });
   }
 
-  #stopRemoved(): void {
+  #stopRemovedReplicas(): void {
     const { schedule, replicas, invariants } = this.#cluster;
     for (const replica of replicas) {
-      if (!replica.shouldRun || !invariants.removed.has(replica.id) || !schedule.chance(0.2)) continue;
+      if (!replica.shouldRun || !invariants.removedIds.has(replica.id) || !schedule.chance(0.2)) continue;
       replica.shouldRun = false;
       if (replica.machine.isRunning)
         replica.crash({ cutAcknowledged: false, forgetsVotes: false, loses: "nothing" });
@@ -107,7 +107,7 @@ export class Operator {
  * Returns every current view of the membership: the committed one, and that of each replica that should be running,
  * from its memory or disk.
  */
-export function configurations({ replicas, invariants }: LogCluster): readonly Membership[] {
+export function allMembershipViews({ replicas, invariants }: LogCluster): readonly Membership[] {
   const all = replicas.filter(({ shouldRun }) => shouldRun).map((replica) => membersKnownTo(replica));
   return [...all, invariants.members].filter((members) => members !== undefined);
 }
@@ -120,7 +120,9 @@ function membersKnownTo(replica: SimReplica): Membership | undefined {
 
 /** Whether the replica still has everything that it ever acknowledged, and knows the members. */
 export function hasLostNothing({ disk }: SimReplica): boolean {
-  return !disk.recovering && disk.lost.length === 0 && disk.membersAt(disk.lastIndex) !== undefined;
+  return (
+    !disk.recovering && disk.truncatedEntries.length === 0 && disk.membersAt(disk.lastIndex) !== undefined
+  );
 }
 
 /** Whether the replica's vote counts in full: its log is neither torn nor lost, and it knows the members. */

@@ -16,10 +16,10 @@ import type { LogCluster } from "./cluster.ts";
 import { type CrashRules, LogDisk } from "./disk.ts";
 import { LeaseServer } from "./lease-server.ts";
 import type { LeaseSession } from "./lease-session.ts";
-import { Observer } from "./observer.ts";
-import { joinLogToState, logViewOf, loseData } from "./restart.ts";
+import { CoverageObserver } from "./observer.ts";
+import { alignLogWithSnapshot, buildLogView, loseData } from "./restart.ts";
 import { breakRule } from "./rule-breaker.ts";
-import { applyAndCompact, Copier, SimStore } from "./store.ts";
+import { applyAndCompact, SimStore, SnapshotCopier } from "./store.ts";
 
 export class SimReplica implements SimulatedReplica {
   readonly id: ReplicaId;
@@ -27,7 +27,7 @@ export class SimReplica implements SimulatedReplica {
   readonly disk: LogDisk;
   readonly store = new SimStore();
   readonly #cluster: LogCluster;
-  readonly #observer: Observer;
+  readonly #observer: CoverageObserver;
   /**
    * Whether this replica's process should be running. For a spare replica, it becomes true when the operator adds it.
    */
@@ -37,9 +37,9 @@ export class SimReplica implements SimulatedReplica {
   leaseServer = new LeaseServer(this);
   /** The lease sessions that holders have opened with this replica since it last started. */
   readonly sessions = new Set<LeaseSession>();
-  #copier: Copier;
+  #snapshotCopier: SnapshotCopier;
   /** Pending reads by id, each with the minimum log index that its result must reflect. */
-  readonly #reads = new Map<number, number>();
+  readonly #minIndexByPendingRead = new Map<number, number>();
 
   constructor(id: ReplicaId, cluster: LogCluster, rate: number, syncMs: number) {
     const { schedule, coverage, broken } = cluster;
@@ -54,8 +54,8 @@ export class SimReplica implements SimulatedReplica {
     });
     this.disk.times.latency.syncMs = syncMs;
     this.disk.forgetsMembers = broken === "forgets members";
-    this.#observer = new Observer(coverage);
-    this.#copier = new Copier(cluster, this);
+    this.#observer = new CoverageObserver(coverage);
+    this.#snapshotCopier = new SnapshotCopier(cluster, this);
   }
 
   get running(): Raft {
@@ -63,7 +63,7 @@ export class SimReplica implements SimulatedReplica {
   }
 
   get isReading(): boolean {
-    return this.#reads.size > 0;
+    return this.#minIndexByPendingRead.size > 0;
   }
 
   get leads(): boolean {
@@ -73,12 +73,12 @@ export class SimReplica implements SimulatedReplica {
   start(): void {
     const { schedule, replicas, broken, leaseMs, invariants } = this.#cluster;
     const { disk, store, machine, id } = this;
-    joinLogToState(disk, store, this.#cluster);
+    alignLogWithSnapshot(disk, store, this.#cluster);
     if (broken === "starts as if new") disk.recovering = false;
     const stateMachineReady = !store.copying && store.index >= disk.base.index;
     const restored = {
       hardState: disk.hardState,
-      log: logViewOf(disk, this.#cluster),
+      log: buildLogView(disk, this.#cluster),
       commit: logIndex(store.index),
       doubtful: disk.doubtful,
       recovering: disk.recovering,
@@ -87,10 +87,10 @@ export class SimReplica implements SimulatedReplica {
     const incarnation = ++this.incarnation;
     const knownReplicas = replicas.map((replica) => replica.id);
     const config = { id, knownReplicas, incarnation, random: schedule.random, leaseMs };
-    machine.begin();
+    machine.startProcess();
     this.#raft = createRaft(config, restored, machine.clock);
     this.leaseServer = new LeaseServer(this);
-    this.#copier = new Copier(this.#cluster, this);
+    this.#snapshotCopier = new SnapshotCopier(this.#cluster, this);
     schedule.trace(() => {
       const marks = [
         disk.doubtful ? ", doubtful" : "",
@@ -99,9 +99,9 @@ export class SimReplica implements SimulatedReplica {
       ].join("");
       return `${id} starts as incarnation ${incarnation}, log ${disk.base.index}..${disk.lastIndex}${marks}`;
     });
-    invariants.started(this.#raft);
-    this.#observer.started(disk, store);
-    if (!stateMachineReady) this.#copier.requestSnapshot(disk.base.index);
+    invariants.checkRestart(this.#raft);
+    this.#observer.onReplicaStarted(disk, store);
+    if (!stateMachineReady) this.#snapshotCopier.requestSnapshot(disk.base.index);
     this.#scheduleTick();
   }
 
@@ -109,23 +109,23 @@ export class SimReplica implements SimulatedReplica {
     const { schedule, coverage } = this.#cluster;
     const { disk } = this;
     this.#raft = undefined;
-    this.machine.end();
-    this.#reads.clear();
+    this.machine.endProcess();
+    this.#minIndexByPendingRead.clear();
     for (const session of this.sessions) session.close();
     this.sessions.clear();
     disk.crash(rules);
-    if (disk.lost.length > 0) coverage.reached("acknowledged entries lost with a cut tail");
+    if (disk.truncatedEntries.length > 0) coverage.reached("acknowledged entries lost with a cut tail");
     loseData(disk, this.store, rules.loses, coverage);
     schedule.trace(
       () =>
-        `${this.id} crashes, loses ${rules.loses}, disk keeps ${disk.lastIndex}, lost ${disk.lost.length}`,
+        `${this.id} crashes, loses ${rules.loses}, disk keeps ${disk.lastIndex}, lost ${disk.truncatedEntries.length}`,
     );
   }
 
   /** Asks the Raft core for a read index, which must cover every entry that any replica has delivered so far. */
   read(id: number): void {
     if (this.#raft === undefined) return;
-    this.#reads.set(id, this.#cluster.invariants.deliveredMax);
+    this.#minIndexByPendingRead.set(id, this.#cluster.invariants.deliveredMax);
     this.handle({ kind: "read", id });
   }
 
@@ -143,27 +143,27 @@ export class SimReplica implements SimulatedReplica {
     const raft = this.running;
     if (input.kind !== "tick") schedule.trace(() => `${this.id} <- ${describeInput(input)}`);
     this.#observer.before(raft, input);
-    const before = invariants.before(raft);
+    const before = invariants.captureBeforeStep(raft);
     const { lastIndex } = raft.log;
     const effects = step(raft, this.machine.clock, input);
     schedule.addToHash(raft.term * 64 + raft.log.lastIndex * 8 + raft.commit + effects.length);
-    invariants.after(this, before, input, effects);
+    invariants.checkAfterStep(this, before, input, effects);
     this.#observer.after(raft, input, effects);
-    for (const effect of effects) this.#perform(effect);
+    for (const effect of effects) this.#performEffect(effect);
     if (input.kind === "propose" && raft.log.lastIndex > lastIndex)
-      this.leaseServer.appended(raft.log.lastIndex);
+      this.leaseServer.onEntryAppended(raft.log.lastIndex);
     if (input.kind === "restored") this.#clearBehindMark();
     if (broken !== undefined) breakRule(raft, this.#cluster);
   }
 
-  #perform(effect: Effect): void {
+  #performEffect(effect: Effect): void {
     const { schedule, invariants } = this.#cluster;
     if (effect.kind !== "send")
       schedule.trace(() => `    ${this.id} ${describeEffect(effect, this.running)}`);
     switch (effect.kind) {
       case "send":
-        invariants.sent(this, effect.message);
-        this.#observer.sent(this.running, effect.message, invariants.removed);
+        invariants.checkSentMessage(this, effect.message);
+        this.#observer.onMessageSent(this.running, effect.message, invariants.removedIds);
         this.#cluster.send(effect.message);
         break;
       case "persist":
@@ -171,20 +171,20 @@ export class SimReplica implements SimulatedReplica {
         this.disk.write(effect);
         break;
       case "deliver":
-        this.#apply(effect.through);
+        this.#applyEntries(effect.through);
         break;
       case "fetch":
-        this.#fetch(effect.peer, effect.from);
+        this.#fetchEntries(effect.peer, effect.from);
         break;
       case "read-ready":
-        for (const id of effect.ids) this.#readReady(id, effect.index);
+        for (const id of effect.ids) this.#checkReadIndex(id, effect.index);
         break;
       case "read-refused":
-        for (const id of effect.ids) assert(this.#reads.delete(id), "a read is refused once");
+        for (const id of effect.ids) assert(this.#minIndexByPendingRead.delete(id), "a read is refused once");
         break;
       case "doubt-cleared":
-        invariants.settled(this);
-        this.disk.settle();
+        invariants.checkDoubtCleared(this);
+        this.disk.clearDoubtfulMark();
         break;
       case "stale-incarnation":
         assert(false, "incarnations never go back in this simulation");
@@ -193,16 +193,16 @@ export class SimReplica implements SimulatedReplica {
         this.#finishRecovery();
         break;
       case "behind":
-        this.#copier.requestSnapshot(effect.through);
+        this.#snapshotCopier.requestSnapshot(effect.through);
         break;
       case "lease-granted":
-        this.leaseServer.granted(effect.remainingMs);
+        this.leaseServer.onLeaseGranted(effect.remainingMs);
         break;
       case "leases-recalled":
-        this.leaseServer.recall();
+        this.leaseServer.recallAllLeases();
         break;
       case "leadership":
-        if (!this.leads) this.leaseServer.newTerm();
+        if (!this.leads) this.leaseServer.resetForNewTerm();
         break;
       case "lease-refused":
       case "membership":
@@ -222,14 +222,14 @@ export class SimReplica implements SimulatedReplica {
   #finishRecovery(): void {
     const { schedule, invariants } = this.#cluster;
     this.later(schedule.random() * schedule.pick([2, 100]), () => {
-      invariants.recovered(this);
-      this.disk.recovered();
+      invariants.checkRecovered(this);
+      this.disk.clearRecoveringMark();
       this.step({ kind: "recovered" });
     });
   }
 
-  #apply(through: LogIndex): void {
-    if (this.store.copying || this.#copier.isActive) return;
+  #applyEntries(through: LogIndex): void {
+    if (this.store.copying || this.#snapshotCopier.isActive) return;
     const base = applyAndCompact(this.#cluster, this, through);
     if (base !== undefined) this.later(0, () => this.step({ kind: "compacted", base }));
   }
@@ -237,18 +237,18 @@ export class SimReplica implements SimulatedReplica {
   /** Clears the disk's "behind" mark once the log on disk continues from the snapshot in the state store. */
   #clearBehindMark(): void {
     const { disk, store } = this;
-    if (!disk.behind || store.copying || this.#copier.isActive) return;
-    const joined = store.index < disk.base.index || disk.termAt(store.index) === store.included.term;
+    if (!disk.behind || store.copying || this.#snapshotCopier.isActive) return;
+    const joined = store.index < disk.base.index || disk.termAt(store.index) === store.lastApplied.term;
     if (joined) disk.behind = false;
   }
 
-  #readReady(id: number, index: LogIndex): void {
-    const floor = present(this.#reads.get(id), "a read is answered once");
-    this.#reads.delete(id);
+  #checkReadIndex(id: number, index: LogIndex): void {
+    const floor = present(this.#minIndexByPendingRead.get(id), "a read is answered once");
+    this.#minIndexByPendingRead.delete(id);
     assert(index >= floor, () => `a read at ${index} misses ${floor}, which was delivered before`);
   }
 
-  #fetch(peer: ReplicaId, from: LogIndex): void {
+  #fetchEntries(peer: ReplicaId, from: LogIndex): void {
     const { schedule } = this.#cluster;
     this.later(0.5 + schedule.random() * 10, () => {
       // If the requested entries have been compacted meanwhile, return none.

@@ -23,7 +23,7 @@ export function loseData(
   // A state store with a half-copied snapshot is useless, so it is discarded even if only the log was lost.
   if (what !== "log" || store.copying) store.lose();
   if (what === "store") coverage.reached("only a store was lost");
-  else disk.wipe(store.index > 0 ? store.included : zeroBase);
+  else disk.wipe(store.index > 0 ? store.lastApplied : zeroBase);
   if (what === "log") coverage.reached("a log was lost, but not its store");
   if (what === "everything") coverage.reached("everything was lost");
 }
@@ -32,17 +32,17 @@ export function loseData(
  * At startup, resets the log to continue after the store's snapshot, if a crash came between installing the snapshot
  * and resetting the log. The disk's "behind" mark distinguishes this case from a damaged log.
  */
-export function joinLogToState(disk: LogDisk, store: SimStore, { coverage }: LogCluster): void {
+export function alignLogWithSnapshot(disk: LogDisk, store: SimStore, { coverage }: LogCluster): void {
   if (store.copying || store.index <= disk.base.index) return;
-  if (disk.termAt(store.index) === store.included.term) return;
+  if (disk.termAt(store.index) === store.lastApplied.term) return;
   if (disk.behind) {
-    disk.beginBehind(store.included);
+    disk.resetAfterSnapshot(store.lastApplied);
     coverage.reached("a start found a snapshot that the log did not continue");
   } else assert(disk.doubtful, "the store is not ahead of the log");
 }
 
 /** Builds the Raft core's view of the log from the disk, with a random number of the last entries cached in memory. */
-export function logViewOf(
+export function buildLogView(
   disk: LogDisk,
   { schedule, tailBytes, broken, bootstrapIds: ids }: LogCluster,
 ): LogView {

@@ -71,14 +71,14 @@ export function breakRule(raft: Raft, cluster: LogCluster): void {
   if (leaderState === undefined) return;
   if (cluster.broken === "leads with a hung disk") raft.disk.pendingMs = 0;
   if (cluster.broken === "does not wait") leaderState.formerLeasesExpireAt = raft.now;
-  if (cluster.broken === "recovers by a majority") grantEarly(raft, leaderState, cluster, false);
-  if (cluster.broken === "recovers amid a change") grantEarly(raft, leaderState, cluster, true);
+  if (cluster.broken === "recovers by a majority") grantRecoveryEarly(raft, leaderState, cluster, false);
+  if (cluster.broken === "recovers amid a change") grantRecoveryEarly(raft, leaderState, cluster, true);
   if (cluster.broken === "learners count")
     for (const progress of leaderState.progress.values()) progress.voter = true;
-  if (cluster.broken === "counts by the old members") forgetPromotion(raft, leaderState);
+  if (cluster.broken === "counts by the old members") ignoreUncommittedPromotion(raft, leaderState);
 }
 
-function forgetPromotion(raft: Raft, leaderState: LeaderState): void {
+function ignoreUncommittedPromotion(raft: Raft, leaderState: LeaderState): void {
   const { log, commit } = raft;
   const before = log.membersFrom > commit ? log.membersAt(commit) : log.members;
   for (const [id, progress] of leaderState.progress) progress.voter = isVoter(before, id);
@@ -88,7 +88,11 @@ function forgetPromotion(raft: Raft, leaderState: LeaderState): void {
  * Asks a leader for a membership change. With one of the deliberate membership bugs, it appends the change even when
  * the leader should wait.
  */
-export function askForChange({ broken }: LogCluster, leader: SimReplica, change: MembershipChange): void {
+export function requestMembershipChange(
+  { broken }: LogCluster,
+  leader: SimReplica,
+  change: MembershipChange,
+): void {
   const { running: raft } = leader;
   const { log, commit, leaderState } = raft;
   const begun = leaderState !== undefined && commit >= leaderState.termStartIndex;
@@ -110,7 +114,7 @@ export function askForChange({ broken }: LogCluster, leader: SimReplica, change:
   } else leader.handle({ kind: "change-membership", change });
 }
 
-function grantEarly(raft: Raft, leaderState: LeaderState, cluster: LogCluster, all: boolean): void {
+function grantRecoveryEarly(raft: Raft, leaderState: LeaderState, cluster: LogCluster, all: boolean): void {
   if (raft.commit < leaderState.termStartIndex) return;
   const { id: from, incarnation } = raft.config;
   const voters = voterCount(raft.log.members ?? []);

@@ -26,7 +26,7 @@ const { values } = parseArgs({
   },
 });
 
-const common: Omit<HistoryOptions, "seed"> = {
+const sharedHistoryOptions: Omit<HistoryOptions, "seed"> = {
   faults: !values["no-faults"],
   broken: brokenRules.find((rule) => rule === values.broken),
   ...(values.changes === undefined ? {} : { changes: values.changes === "yes" }),
@@ -34,9 +34,9 @@ const common: Omit<HistoryOptions, "seed"> = {
   ...(values.members === undefined ? {} : { members: Number(values.members) }),
 };
 
-function runOne(seed: number): void {
+function runSeedWithTrace(seed: number): void {
   try {
-    const verdict = runHistory({ ...common, seed, trace: (line) => console.log(line) });
+    const verdict = runHistory({ ...sharedHistoryOptions, seed, trace: (line) => console.log(line) });
     console.log(`seed ${seed}: ok, ${JSON.stringify(verdict)}`);
   } catch (error) {
     console.log(`seed ${seed}: ${error instanceof Error ? error.stack : error}`);
@@ -44,7 +44,7 @@ function runOne(seed: number): void {
   }
 }
 
-function runMany(from: number, count: number): void {
+function runSeedRange(from: number, count: number): void {
   const coverage = new Coverage("log");
   const flags = process.argv.slice(2).filter((flag, i, all) => {
     const valued = ["--members", "--broken", "--changes"];
@@ -60,7 +60,7 @@ function runMany(from: number, count: number): void {
   let seed = from;
   for (; seed < from + count; seed++) {
     try {
-      steps += runHistory({ ...common, seed, coverage }).steps;
+      steps += runHistory({ ...sharedHistoryOptions, seed, coverage }).steps;
     } catch (error) {
       failures++;
       console.log(`node test/cluster/run.ts --seed ${seed} ${flags.join(" ")}  # ${error}`);
@@ -75,5 +75,5 @@ function runMany(from: number, count: number): void {
   if (failures > 0) process.exitCode = 1;
 }
 
-if (values.seed !== undefined) runOne(Number(values.seed));
-else runMany(Number(values.from), Number(values.seeds ?? "100"));
+if (values.seed !== undefined) runSeedWithTrace(Number(values.seed));
+else runSeedRange(Number(values.from), Number(values.seeds ?? "100"));

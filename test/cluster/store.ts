@@ -13,21 +13,21 @@ import type { SimReplica } from "./replica.ts";
 /** The durable content of a simulated replica's state store. */
 export class SimStore {
   /** The index and term of the last log entry applied to this store. The index is 0 if there is none. */
-  included: LogBase = baseAt(0, 0);
+  lastApplied: LogBase = baseAt(0, 0);
   /** Whether a snapshot is being copied into this store, and has not been installed yet. */
   copying = false;
 
   get index(): number {
-    return this.included.index;
+    return this.lastApplied.index;
   }
 
   /** Records that the entries up to `index` are applied. Applying an entry a second time changes nothing. */
   apply(index: number, term: number): void {
-    if (index > this.index) this.included = baseAt(index, term);
+    if (index > this.index) this.lastApplied = baseAt(index, term);
   }
 
   lose(): void {
-    this.included = baseAt(0, 0);
+    this.lastApplied = baseAt(0, 0);
     this.copying = false;
   }
 }
@@ -48,7 +48,7 @@ export function applyAndCompact(
     store.apply(flushed, present(running.log.termAt(logIndex(flushed)), "the term of what is applied"));
   }
   if (disk.behind || !schedule.chance(compaction.chance)) return undefined;
-  const most = Math.min(store.index, running.delivered, disk.compactable) - compaction.kept;
+  const most = Math.min(store.index, running.delivered, disk.compactableIndex) - compaction.kept;
   if (most <= disk.base.index) return undefined;
   const index = schedule.between(disk.base.index + 1, most);
   const base = baseAt(index, present(disk.termAt(index), "an entry on disk"));
@@ -61,11 +61,11 @@ export function applyAndCompact(
  * Copies a snapshot from another replica into this replica's state store. Each restart of the replica gets a new
  * copier.
  */
-export class Copier {
+export class SnapshotCopier {
   readonly #cluster: LogCluster;
   readonly #replica: SimReplica;
   /** The minimum log index that the copied snapshot must include. */
-  #through = 0;
+  #minSnapshotIndex = 0;
   #active = false;
 
   constructor(cluster: LogCluster, replica: SimReplica) {
@@ -81,47 +81,47 @@ export class Copier {
   requestSnapshot(through: number): void {
     const { disk, store } = this.#replica;
     // Never accept a snapshot that is older than this replica's current state.
-    this.#through = Math.max(this.#through, through, disk.base.index, store.index);
+    this.#minSnapshotIndex = Math.max(this.#minSnapshotIndex, through, disk.base.index, store.index);
     if (this.#active) return;
     this.#active = true;
     disk.behind = true;
-    this.#later(5, () => {
+    this.#afterRandomDelay(5, () => {
       this.#replica.step({ kind: "state-machine", ready: false });
-      this.#copy();
+      this.#copySnapshot();
     });
   }
 
-  #copy(): void {
-    const { schedule, coverage, network, copyMs } = this.#cluster;
+  #copySnapshot(): void {
+    const { schedule, coverage, network, snapshotCopyMsMax: copyMs } = this.#cluster;
     const { id, machine, store } = this.#replica;
-    const source = this.#source();
-    if (source === undefined) return this.#later(50, () => this.#copy());
+    const source = this.#pickSourceReplica();
+    if (source === undefined) return this.#afterRandomDelay(50, () => this.#copySnapshot());
     // Discard the old state only now that a source was found and the copy begins.
     store.lose();
     store.copying = true;
     const { incarnation } = source;
-    const state = source.store.included;
+    const state = source.store.lastApplied;
     schedule.trace(() => `${id} copies ${state.index} from ${source.id}`);
-    this.#later(copyMs, () => {
+    this.#afterRandomDelay(copyMs, () => {
       const isAlive = source.machine.isRunning && source.incarnation === incarnation && !source.store.copying;
       const isCut = network.isCut(source.machine, machine) || network.isCut(machine, source.machine);
-      if (isAlive && !isCut) return this.#install(state);
+      if (isAlive && !isCut) return this.#installSnapshot(state);
       coverage.reached("copying a snapshot failed");
-      this.#copy();
+      this.#copySnapshot();
     });
   }
 
-  #source(): SimReplica | undefined {
+  #pickSourceReplica(): SimReplica | undefined {
     const running = this.#cluster.replicas.filter(
       ({ id, machine, store }) =>
         id !== this.#replica.id && machine.isRunning && !machine.isPaused && !store.copying,
     );
-    const sources = running.filter(({ store }) => store.index >= this.#through);
+    const sources = running.filter(({ store }) => store.index >= this.#minSnapshotIndex);
     if (sources.length > 0) return this.#cluster.schedule.pick(sources);
     // Fall back to a replica that has delivered enough entries but not yet flushed them to its store. Force that flush
     // here, because at the end of a run no further entry may come to trigger it.
     const source = running.find(
-      (each) => each.store.index >= each.disk.base.index && each.running.delivered >= this.#through,
+      (each) => each.store.index >= each.disk.base.index && each.running.delivered >= this.#minSnapshotIndex,
     );
     if (source === undefined) return undefined;
     const { delivered, log } = source.running;
@@ -129,20 +129,20 @@ export class Copier {
     return source;
   }
 
-  #install(state: LogBase): void {
+  #installSnapshot(state: LogBase): void {
     const { store, id } = this.#replica;
-    store.included = state;
+    store.lastApplied = state;
     store.copying = false;
     this.#cluster.schedule.trace(() => `${id} installs ${state.index}`);
     this.#cluster.onInstalled(this.#replica);
-    this.#later(5, () => {
+    this.#afterRandomDelay(5, () => {
       this.#active = false;
-      this.#through = 0;
+      this.#minSnapshotIndex = 0;
       this.#replica.step({ kind: "restored", base: state });
     });
   }
 
-  #later(ms: number, run: () => void): void {
+  #afterRandomDelay(ms: number, run: () => void): void {
     this.#replica.later(this.#cluster.schedule.random() * ms, run);
   }
 }

@@ -6,20 +6,20 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "../../lab/harness/wait.ts";
-import { callSecurely, type SecureAnswer } from "../processes/https.test-support.ts";
-import { type Container, withinMs } from "./container.ts";
+import { callOverHttps, type SecureAnswer } from "../processes/https.test-support.ts";
+import { type Container, containerTimeoutMs } from "./container.ts";
 
 export class Buyer {
-  readonly #ca: string;
-  readonly #secret: string;
+  readonly #caCertificate: string;
+  readonly #apiKeySecret: string;
   /** The id of the buyer's API key. */
   readonly keyId: number;
   /** How many orders were acknowledged. */
-  placed = 0;
+  placedOrders = 0;
 
   private constructor(ca: string, { id, secret }: { readonly id: number; readonly secret: string }) {
-    this.#ca = ca;
-    this.#secret = secret;
+    this.#caCertificate = ca;
+    this.#apiKeySecret = secret;
     this.keyId = id;
   }
 
@@ -33,18 +33,18 @@ export class Buyer {
    * Places one order. This is the only client, so a gap or a repeat in the order numbers means a lost or duplicated
    * order.
    */
-  async order(hosts: readonly Container[]): Promise<void> {
+  async placeOrder(hosts: readonly Container[]): Promise<void> {
     const key = randomUUID();
-    const headers = { authorization: `Bearer ${this.#secret}`, "idempotency-key": key };
-    let attempt = this.placed;
+    const headers = { authorization: `Bearer ${this.#apiKeySecret}`, "idempotency-key": key };
+    let attempt = this.placedOrders;
     const answered = async (): Promise<SecureAnswer | undefined> => {
       const host = hosts[attempt++ % hosts.length];
-      const answer = host && (await this.#send(host, headers).catch(() => undefined));
+      const answer = host && (await this.#sendOrder(host, headers).catch(() => undefined));
       return (answer?.status ?? 500) < 500 ? answer : undefined;
     };
-    const { status, body } = await eventually("an answer to an order", answered, withinMs);
+    const { status, body } = await eventually("an answer to an order", answered, containerTimeoutMs);
     assert.equal(status, 200, body);
-    assert.equal(JSON.parse(body).data.number, this.placed++);
+    assert.equal(JSON.parse(body).data.number, this.placedOrders++);
   }
 
   /**
@@ -54,7 +54,7 @@ export class Buyer {
     let isActing = true;
     const ordering = async (): Promise<void> => {
       while (isActing) {
-        await this.order(hosts);
+        await this.placeOrder(hosts);
         await sleep(100);
       }
     };
@@ -63,22 +63,22 @@ export class Buyer {
     });
     for (const result of await Promise.allSettled([acting, ordering()]))
       if (result.status === "rejected") throw result.reason;
-    for (const host of hosts) await this.order([host]);
+    for (const host of hosts) await this.placeOrder([host]);
   }
 
-  async statusForStranger(host: Container): Promise<number | undefined> {
-    return (await this.#send(host, {})).status;
+  async orderStatusWithoutKey(host: Container): Promise<number | undefined> {
+    return (await this.#sendOrder(host, {})).status;
   }
 
-  #send({ port }: Container, headers: Readonly<Record<string, string>>): Promise<SecureAnswer> {
+  #sendOrder({ port }: Container, headers: Readonly<Record<string, string>>): Promise<SecureAnswer> {
     // Alternate buy and sell orders, so that the stock never runs out.
     const body = JSON.stringify({
       name: "FishCo",
       quantity: 1,
-      type: this.placed % 2 === 0 ? "buy" : "sell",
+      type: this.placedOrders % 2 === 0 ? "buy" : "sell",
     });
-    return callSecurely(`https://127.0.0.1:${port}/orders`, {
-      ca: this.#ca,
+    return callOverHttps(`https://127.0.0.1:${port}/orders`, {
+      ca: this.#caCertificate,
       headers: { "content-type": "application/json", ...headers },
       body,
     });

@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, type TestContext, test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
-import { missingCondaProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
+import { describeMissingProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
 import { present } from "../../src/lib/assert.ts";
 import {
   EtcdCluster,
@@ -21,22 +21,22 @@ import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts
 import { Buyer } from "./buyer.ts";
 import {
   type Container,
-  image,
+  containerTimeoutMs,
+  testImageTag,
   waitUntilArchived,
   waitUntilReplicasAgree,
-  withinMs,
   writeCertificate,
   writeSecret,
 } from "./container.ts";
 import { buildImage } from "./image.ts";
 import { providePodman } from "./podman.ts";
-import { Release } from "./release.ts";
-import { step } from "./step.ts";
+import { HelmRelease } from "./release.ts";
+import { runDependentStep } from "./step.ts";
 
 const helm = provideCondaProgram("helm") ?? "";
-const skipWithoutHelm = helm === "" && missingCondaProgram("helm");
-const withoutPodman = skipWithoutHelm || providePodman();
-const required = { image, log: "etcd://etcd", secretName: "keys" };
+const skipWithoutHelm = helm === "" && describeMissingProgram("helm");
+const skipWithoutPodman = skipWithoutHelm || providePodman();
+const requiredValues = { image: testImageTag, log: "etcd://etcd", secretName: "keys" };
 
 /** Creates a directory that stands in for a Kubernetes namespace, and contains a Secret named `keys`. */
 function makeNamespace(t: TestContext): string {
@@ -46,14 +46,14 @@ function makeNamespace(t: TestContext): string {
   return namespace;
 }
 
-async function ready(release: Release, pod: Container): Promise<Container> {
-  await eventually("the pod is ready", () => release.passes("readinessProbe", pod), withinMs);
+async function waitUntilPodReady(release: HelmRelease, pod: Container): Promise<Container> {
+  await eventually("the pod is ready", () => release.passesProbe("readinessProbe", pod), containerTimeoutMs);
   return pod;
 }
 
-async function startAll(t: TestContext, release: Release): Promise<Container[]> {
+async function startAllPods(t: TestContext, release: HelmRelease): Promise<Container[]> {
   const pods = await Promise.all([2, 1, 0].map((ordinal) => release.start(t, ordinal)));
-  for (const pod of pods) await ready(release, pod);
+  for (const pod of pods) await waitUntilPodReady(release, pod);
   return pods.reverse();
 }
 
@@ -76,11 +76,14 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
     ];
     const namespace = temporaryDirectory(t);
     for (const [values, message] of mistakes)
-      await assert.rejects(Release.render(helm, namespace, "shop", { ...required, ...values }), message);
+      await assert.rejects(
+        HelmRelease.render(helm, namespace, "shop", { ...requiredValues, ...values }),
+        message,
+      );
   });
 
-  const render = (t: TestContext, values: object): Promise<Release> =>
-    Release.render(helm, temporaryDirectory(t), "shop", { ...required, ...values });
+  const render = (t: TestContext, values: object): Promise<HelmRelease> =>
+    HelmRelease.render(helm, temporaryDirectory(t), "shop", { ...requiredValues, ...values });
 
   test("with an IAM role for S3, the chart gives containers no AWS access keys, and passes on extraEnv", async (t) => {
     const extraEnv = [{ name: "AWS_ROLE_ARN", valueFrom: { secretKeyRef: { name: "a", key: "b" } } }];
@@ -121,8 +124,8 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
   });
 });
 
-describe("the chart's pods", { skip: withoutPodman }, () => {
-  before(() => buildImage(image));
+describe("the chart's pods", { skip: skipWithoutPodman }, () => {
+  before(() => buildImage(testImageTag));
 
   test("chart settings reach `bazaar up` unchanged as environment variables, even with quotes and dollar signs", async (t) => {
     const namespace = makeNamespace(t);
@@ -132,8 +135,13 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
     const settings = { "log-keep": 1_048_576, "access-log": true, "allow-origin": origins };
     const archive = { url: "s3://bucket/a", region: "north", endpoint: "http://127.0.0.1:1" };
     const log = 'postgres://db/shop?application_name="$(a)":$$';
-    const release = await Release.render(helm, namespace, "shop", { ...required, log, settings, archive });
-    const inForce = JSON.parse(await release.run("config", "--json")).settings;
+    const release = await HelmRelease.render(helm, namespace, "shop", {
+      ...requiredValues,
+      log,
+      settings,
+      archive,
+    });
+    const inForce = JSON.parse(await release.runSubcommand("config", "--json")).settings;
     const expected = {
       ...settings,
       join: log,
@@ -157,80 +165,100 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
     writeSecret(join(namespace, "keys/aws-access-key-id"), environment.AWS_ACCESS_KEY_ID);
     writeSecret(join(namespace, "keys/aws-secret-access-key"), environment.AWS_SECRET_ACCESS_KEY);
     const archive = { url: "s3://shop/pond", endpoint: environment.AWS_ENDPOINT_URL };
-    const values = { ...required, log: etcd.url(), tlsSecretName: "tls", archive };
-    const render = (name: string, more: object = {}): Promise<Release> =>
-      Release.render(helm, namespace, name, { ...values, ...more });
+    const values = { ...requiredValues, log: etcd.url(), tlsSecretName: "tls", archive };
+    const render = (name: string, more: object = {}): Promise<HelmRelease> =>
+      HelmRelease.render(helm, namespace, name, { ...values, ...more });
     const release = await render("shop");
 
-    await step(t, "without `create`, the first pod exits instead of creating a market", async () => {
-      const pod = await release.start(t, 0);
-      assert.equal(await pod.exitCode(), 2);
-      assert.match(await pod.logs(), /There is no market on this engine yet/);
-    });
+    await runDependentStep(
+      t,
+      "without `create`, the first pod exits instead of creating a market",
+      async () => {
+        const pod = await release.start(t, 0);
+        assert.equal(await pod.exitCode(), 2);
+        assert.match(await pod.logs(), /There is no market on this engine yet/);
+      },
+    );
 
     const items = [{ name: "FishCo", price: 1, quantity: 9 }];
     const market = JSON.stringify({ name: "pond", resource: "fish", sides: ["buy", "sell"], items });
     const installed = await render("shop", { create: true, market });
-    const pods = await startAll(t, installed);
+    const pods = await startAllPods(t, installed);
     const pod = (ordinal: number): Container => present(pods[ordinal], "a pod");
     const id = await pod(0).marketId();
     const buyer = await Buyer.withNewKey(pod(2), ca);
 
-    await step(t, "pods that start together run one market, which requires an API key", async () => {
-      for (const each of pods) {
-        await buyer.order([each]);
-        assert.equal(await buyer.statusForStranger(each), 401);
-        assert.equal(await each.marketId(), id);
-      }
-      assert.equal((await pod(1).status()).market, "pond");
-    });
+    await runDependentStep(
+      t,
+      "pods that start together run one market, which requires an API key",
+      async () => {
+        for (const each of pods) {
+          await buyer.placeOrder([each]);
+          assert.equal(await buyer.orderStatusWithoutKey(each), 401);
+          assert.equal(await each.marketId(), id);
+        }
+        assert.equal((await pod(1).status()).market, "pond");
+      },
+    );
 
-    await step(
+    await runDependentStep(
       t,
       "the first pod joins after the loss of its volume, although `create` is still set",
       async () => {
         await buyer.orderDuring(pods, async () => {
           await pod(0).remove();
           installed.deleteVolume(0);
-          pods[0] = await ready(installed, await installed.start(t, 0));
+          pods[0] = await waitUntilPodReady(installed, await installed.start(t, 0));
         });
         assert.equal(await pod(0).marketId(), id);
         await waitUntilReplicasAgree(pod(0), 3);
       },
     );
 
-    await step(t, "an upgrade drains and replaces each pod, which returns with another address", async () => {
-      await buyer.orderDuring(pods, async () => {
-        for (const ordinal of [2, 1, 0]) {
-          assert.equal(await installed.delete(pod(ordinal)), 0);
-          pods[ordinal] = await ready(release, await release.start(t, ordinal));
+    await runDependentStep(
+      t,
+      "an upgrade drains and replaces each pod, which returns with another address",
+      async () => {
+        await buyer.orderDuring(pods, async () => {
+          for (const ordinal of [2, 1, 0]) {
+            assert.equal(await installed.deletePod(pod(ordinal)), 0);
+            pods[ordinal] = await waitUntilPodReady(release, await release.start(t, ordinal));
+          }
+        });
+        await waitUntilReplicasAgree(pod(0), 3);
+      },
+    );
+
+    await runDependentStep(
+      t,
+      "while etcd is down, pods pass liveness probes but fail readiness probes",
+      async () => {
+        await waitUntilArchived(pod(0), buyer.placedOrders);
+        const member = present(etcd.members[0], "a member");
+        await etcd.kill(member);
+        for (const each of pods) {
+          await eventually(
+            "not ready",
+            async () => !(await release.passesProbe("readinessProbe", each)),
+            containerTimeoutMs,
+          );
+          for (const probe of ["startupProbe", "livenessProbe"] as const)
+            assert(await release.passesProbe(probe, each));
         }
-      });
-      await waitUntilReplicasAgree(pod(0), 3);
-    });
+        for (const each of pods) await each.remove();
+        etcd.startMember(member);
+        await etcd.waitUntilReady();
+      },
+    );
 
-    await step(t, "while etcd is down, pods pass liveness probes but fail readiness probes", async () => {
-      await waitUntilArchived(pod(0), buyer.placed);
-      const member = present(etcd.members[0], "a member");
-      await etcd.kill(member);
-      for (const each of pods) {
-        await eventually("not ready", async () => !(await release.passes("readinessProbe", each)), withinMs);
-        for (const probe of ["startupProbe", "livenessProbe"] as const)
-          assert(await release.passes(probe, each));
-      }
-      for (const each of pods) await each.remove();
-      etcd.startMember(member);
-      await etcd.ready();
-    });
-
-    await step(t, "a new release restores the archive at its first start only", async () => {
+    await runDependentStep(t, "a new release restores the archive at its first start only", async () => {
       const second = await render("second", { log: `${etcd.url()}/second`, restore: { from: archive.url } });
-      pods.splice(0, 3, ...(await startAll(t, second)));
+      pods.splice(0, 3, ...(await startAllPods(t, second)));
       await pod(1).exec("bazaar", "key", "resume", `${buyer.keyId}`);
-      for (const each of pods) await buyer.order([each]);
+      for (const each of pods) await buyer.placeOrder([each]);
       await pod(0).remove();
       pods[0] = await second.start(t, 0);
-      await buyer.order([pod(0)]);
+      await buyer.placeOrder([pod(0)]);
 
       await pod(0).remove();
       second.deleteVolume(0);
@@ -249,13 +277,13 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
       "an address",
     );
     writeSecret(join(namespace, "keys/log-password"), decodeURIComponent(password));
-    const release = await Release.render(helm, namespace, "shop", {
-      ...required,
+    const release = await HelmRelease.render(helm, namespace, "shop", {
+      ...requiredValues,
       log: `${user}${rest}`,
       create: true,
       archive: { claim: "archive" },
     });
-    const first = present((await startAll(t, release))[0], "a pod");
+    const first = present((await startAllPods(t, release))[0], "a pod");
     await waitUntilReplicasAgree(first, 3);
     await waitUntilArchived(first, 0);
   });

@@ -9,7 +9,7 @@ import { root } from "../../scripts/check.ts";
 import { present } from "../../src/lib/assert.ts";
 import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
 import { type ContainerSpec, uniqueName } from "./container.ts";
-import { output, podman } from "./podman.ts";
+import { podman, runForOutput } from "./podman.ts";
 
 interface Mount {
   readonly type?: "volume" | "bind";
@@ -28,7 +28,7 @@ interface Service {
   readonly stop_grace_period: string;
 }
 
-interface Model {
+interface ComposeConfig {
   readonly services: Readonly<Record<string, Service>>;
   readonly secrets?: Readonly<Record<string, { readonly file: string }>>;
   readonly volumes: Readonly<Record<string, { readonly external?: boolean }>>;
@@ -37,12 +37,12 @@ interface Model {
 export class ComposeProject {
   /** A directory with a copy of the compose file. */
   readonly directory: string;
-  readonly #model: Model;
-  readonly #prefix = uniqueName("");
+  readonly #config: ComposeConfig;
+  readonly #volumeNamePrefix = uniqueName("");
 
-  private constructor(directory: string, model: Model) {
+  private constructor(directory: string, model: ComposeConfig) {
     this.directory = directory;
-    this.#model = model;
+    this.#config = model;
   }
 
   /**
@@ -58,8 +58,8 @@ export class ComposeProject {
     const cwd = temporaryDirectory(t);
     cpSync(join(root, "deploy", name), join(cwd, name));
     const env = { ...process.env, ...variables };
-    const model: Model = JSON.parse(
-      await output(compose, ["--file", name, "config", "--format=json"], { cwd, env }),
+    const model: ComposeConfig = JSON.parse(
+      await runForOutput(compose, ["--file", name, "config", "--format=json"], { cwd, env }),
     );
     const project = new ComposeProject(cwd, model);
     cleanUp(t, () => project.removeVolumes(Object.keys(model.volumes)));
@@ -68,24 +68,24 @@ export class ComposeProject {
 
   /** The volumes that `down --volumes` removes. */
   get ownVolumes(): readonly string[] {
-    return Object.entries(this.#model.volumes).flatMap(([name, { external }]) => (external ? [] : [name]));
+    return Object.entries(this.#config.volumes).flatMap(([name, { external }]) => (external ? [] : [name]));
   }
 
   async removeVolumes(names: readonly string[]): Promise<void> {
-    await podman("volume", "rm", "--force", ...names.map((name) => this.#prefix + name));
+    await podman("volume", "rm", "--force", ...names.map((name) => this.#volumeNamePrefix + name));
   }
 
-  graceSeconds(name: string): number {
+  stopGraceSeconds(name: string): number {
     return Number.parseInt(this.#service(name).stop_grace_period, 10);
   }
 
   /** Converts a compose service to a container specification. `engine` is the etcd URL to use instead of the file's. */
-  spec(name: string, engine = ""): ContainerSpec {
+  containerSpec(name: string, engine = ""): ContainerSpec {
     const { command, environment = {}, read_only, tmpfs, volumes, secrets = [] } = this.#service(name);
     const volume = ({ type, source, target, read_only }: Mount): string =>
-      `--volume=${type === "volume" ? this.#prefix : ""}${source}:${target}${read_only ? ":ro" : ""}`;
+      `--volume=${type === "volume" ? this.#volumeNamePrefix : ""}${source}:${target}${read_only ? ":ro" : ""}`;
     const secret = ({ source, target }: Mount): string =>
-      `--volume=${this.#model.secrets?.[source]?.file}:${target}:ro`;
+      `--volume=${this.#config.secrets?.[source]?.file}:${target}:ro`;
     const local = (value: string): string => value.replace("etcd://etcd-1,etcd-2,etcd-3", engine);
     return {
       flags: [
@@ -100,6 +100,6 @@ export class ComposeProject {
   }
 
   #service(name: string): Service {
-    return present(this.#model.services[name], `the service ${name}`);
+    return present(this.#config.services[name], `the service ${name}`);
   }
 }

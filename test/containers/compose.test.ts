@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { before, describe, test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { missingCondaProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
+import { describeMissingProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
 import { present } from "../../src/lib/assert.ts";
 import {
   EtcdCluster,
@@ -16,27 +16,28 @@ import { Buyer } from "./buyer.ts";
 import { ComposeProject } from "./compose-project.ts";
 import {
   Container,
-  image,
-  runOnce,
+  containerTimeoutMs,
+  runToCompletion,
+  testImageTag,
   waitUntilArchived,
   waitUntilReplicasAgree,
-  withinMs,
   writeCertificate,
   writeSecret,
 } from "./container.ts";
 import { buildImage } from "./image.ts";
 import { podman, providePodman } from "./podman.ts";
-import { step } from "./step.ts";
+import { runDependentStep } from "./step.ts";
 
 const compose = provideCondaProgram("docker-compose") ?? "";
-const skip = providePodman() || (compose === "" && missingCondaProgram("docker-compose")) || skipWithoutEtcd;
+const skip =
+  providePodman() || (compose === "" && describeMissingProgram("docker-compose")) || skipWithoutEtcd;
 
 async function assertJsonLogs(container: Container): Promise<void> {
   const lines = (await container.logs()).trim().split("\n");
   for (const line of lines) assert.equal(typeof JSON.parse(line).level, "string", line);
 }
 
-function leaderAmong(hosts: readonly Container[]): Promise<Container> {
+function findLeaderHost(hosts: readonly Container[]): Promise<Container> {
   const find = async (): Promise<Container | undefined> => {
     for (const each of hosts) {
       const { leader, processes } = await each.status();
@@ -44,11 +45,11 @@ function leaderAmong(hosts: readonly Container[]): Promise<Container> {
     }
     return undefined;
   };
-  return eventually("one of the hosts leads", find, withinMs);
+  return eventually("one of the hosts leads", find, containerTimeoutMs);
 }
 
 describe("the compose files", { skip }, () => {
-  before(() => buildImage(image));
+  before(() => buildImage(testImageTag));
 
   test("three hosts keep every order through stops, a kill, a lost volume, an upgrade and a restore", async (t) => {
     const etcd = await EtcdCluster.start(3);
@@ -61,73 +62,82 @@ describe("the compose files", { skip }, () => {
     const ca = writeCertificate(t, join(secrets, "tls/cert.pem"), join(secrets, "tls/key.pem"));
 
     const services = ["bazaar-1", "bazaar-2", "bazaar-3"];
-    const grace = project.graceSeconds("bazaar-1");
+    const grace = project.stopGraceSeconds("bazaar-1");
     let engine = etcd.url();
-    const start = (service: string): Promise<Container> => Container.start(t, project.spec(service, engine));
+    const start = (service: string): Promise<Container> =>
+      Container.start(t, project.containerSpec(service, engine));
     const hosts: Container[] = [];
     const host = (i: number): Container => present(hosts[i], "a host");
     const startAll = async (): Promise<void> => {
       hosts.splice(0, 3, ...(await Promise.all(services.map(start))));
-      for (const each of hosts) await each.healthy();
+      for (const each of hosts) await each.waitUntilHealthy();
       await waitUntilReplicasAgree(host(0), 3);
     };
     const replace = async (i: number): Promise<void> => {
       hosts[i] = await start(`bazaar-${i + 1}`);
-      await host(i).healthy();
+      await host(i).waitUntilHealthy();
     };
 
-    await step(t, "a host that waits for the market is not healthy, and can be stopped", async () => {
-      const early = await start("bazaar-2");
-      await eventually(
-        "it waits",
-        async () => (await early.logs()).includes("waiting until a creates it"),
-        withinMs,
-      );
-      assert.equal(await early.isHealthy(), false);
-      assert.equal(await early.stop(grace), 2);
-    });
+    await runDependentStep(
+      t,
+      "a host that waits for the market is not healthy, and can be stopped",
+      async () => {
+        const early = await start("bazaar-2");
+        await eventually(
+          "it waits",
+          async () => (await early.logs()).includes("waiting until a creates it"),
+          containerTimeoutMs,
+        );
+        assert.equal(await early.isHealthy(), false);
+        assert.equal(await early.stop(grace), 2);
+      },
+    );
 
     await startAll();
     const market = await host(0).marketId();
     const buyer = await Buyer.withNewKey(host(1), ca);
 
-    await step(t, "each host takes orders over TLS, and requires an API key", async () => {
+    await runDependentStep(t, "each host takes orders over TLS, and requires an API key", async () => {
       for (const each of hosts) {
-        await buyer.order([each]);
-        assert.equal(await buyer.statusForStranger(each), 401);
+        await buyer.placeOrder([each]);
+        assert.equal(await buyer.orderStatusWithoutKey(each), 401);
         assert.equal(await each.marketId(), market);
       }
       assert.doesNotMatch(await podman("inspect", host(0).name), new RegExp(token));
     });
 
-    await step(t, "all hosts stop gracefully, log only JSON, and start again", async () => {
+    await runDependentStep(t, "all hosts stop gracefully, log only JSON, and start again", async () => {
       assert.deepEqual(await Promise.all(hosts.map((each) => each.stop(grace))), [0, 0, 0]);
       for (const each of hosts) await assertJsonLogs(each);
       await Promise.all(hosts.map((each) => podman("start", each.name)));
-      for (const each of hosts) await buyer.order([each]);
+      for (const each of hosts) await buyer.placeOrder([each]);
     });
 
-    await step(t, "orders continue when the leader's container is killed", async () => {
-      const leader = await leaderAmong(hosts);
+    await runDependentStep(t, "orders continue when the leader's container is killed", async () => {
+      const leader = await findLeaderHost(hosts);
       await buyer.orderDuring(hosts, async () => {
         await podman("kill", leader.name);
         assert.equal(await leader.exitCode(), 137);
-        await leaderAmong(hosts.filter((each) => each !== leader));
+        await findLeaderHost(hosts.filter((each) => each !== leader));
         await podman("start", leader.name);
       });
     });
 
-    await step(t, "the host that created the market joins it when it has lost its volume", async () => {
-      await buyer.orderDuring(hosts, async () => {
-        await host(0).remove();
-        await project.removeVolumes(["bazaar-1"]);
-        await replace(0);
-      });
-      assert.equal(await host(0).marketId(), market);
-      await waitUntilReplicasAgree(host(0), 3);
-    });
+    await runDependentStep(
+      t,
+      "the host that created the market joins it when it has lost its volume",
+      async () => {
+        await buyer.orderDuring(hosts, async () => {
+          await host(0).remove();
+          await project.removeVolumes(["bazaar-1"]);
+          await replace(0);
+        });
+        assert.equal(await host(0).marketId(), market);
+        await waitUntilReplicasAgree(host(0), 3);
+      },
+    );
 
-    await step(t, "the containers are replaced one by one", async () => {
+    await runDependentStep(t, "the containers are replaced one by one", async () => {
       await buyer.orderDuring(hosts, async () => {
         for (const i of hosts.keys()) {
           await host(i).exec("bazaar", "drain", "--grace=0");
@@ -141,23 +151,30 @@ describe("the compose files", { skip }, () => {
       await host(0).exec("bazaar", "check");
     });
 
-    await step(t, "after the loss of everything but the archive, the market is restored", async () => {
-      await waitUntilArchived(host(0), buyer.placed);
-      for (const each of hosts) await each.remove();
-      await project.removeVolumes(project.ownVolumes);
-      engine = `${etcd.url()}/empty`;
-      await runOnce({ ...project.spec("bazaar-1", engine), words: ["restore", "/archive"] });
-      await startAll();
-      await host(0).exec("bazaar", "key", "resume", `${buyer.keyId}`);
-      for (const each of hosts) await buyer.order([each]);
-    });
+    await runDependentStep(
+      t,
+      "after the loss of everything but the archive, the market is restored",
+      async () => {
+        await waitUntilArchived(host(0), buyer.placedOrders);
+        for (const each of hosts) await each.remove();
+        await project.removeVolumes(project.ownVolumes);
+        engine = `${etcd.url()}/empty`;
+        await runToCompletion({
+          ...project.containerSpec("bazaar-1", engine),
+          words: ["restore", "/archive"],
+        });
+        await startAll();
+        await host(0).exec("bazaar", "key", "resume", `${buyer.keyId}`);
+        for (const each of hosts) await buyer.placeOrder([each]);
+      },
+    );
   });
 
   test("the market of compose.shop.yaml allows the shop's CORS origin, requires an API key for orders, and archives them", async (t) => {
     const origin = "https://shop.example";
     const project = await ComposeProject.read(t, compose, "compose.shop.yaml", { SHOP_ORIGIN: origin });
-    const shop = await Container.start(t, project.spec("bazaar"));
-    await shop.healthy();
+    const shop = await Container.start(t, project.containerSpec("bazaar"));
+    await shop.waitUntilHealthy();
     const url = `http://127.0.0.1:${shop.port}`;
     const item = await fetch(`${url}/stocks/FishCo`, { headers: { origin } });
     assert.deepEqual([item.status, item.headers.get("access-control-allow-origin")], [200, origin]);
@@ -169,7 +186,7 @@ describe("the compose files", { skip }, () => {
     );
     assert.equal((await call(`${url}/orders`, { body, token: secret })).status, 200);
     await waitUntilArchived(shop, 1);
-    assert.equal(await shop.stop(project.graceSeconds("bazaar")), 0);
+    assert.equal(await shop.stop(project.stopGraceSeconds("bazaar")), 0);
     await assertJsonLogs(shop);
   });
 });

@@ -10,14 +10,14 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { makeCertificate } from "../../src/lib/certificate.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
-import { shopName } from "../processes/https.test-support.ts";
+import { shopHostname } from "../processes/https.test-support.ts";
 import { cleanUp } from "../processes/market.test-support.ts";
-import { limits, output, podman, podmanFlags, succeeds } from "./podman.ts";
+import { podman, podmanFlags, runForOutput, succeeds, ulimitFlags } from "./podman.ts";
 
-export const image = "localhost/bazaar-test";
+export const testImageTag = "localhost/bazaar-test";
 
 /** How long the container tests wait for a condition. It is generous, to allow for a busy machine. */
-export const withinMs = 90_000;
+export const containerTimeoutMs = 90_000;
 
 export interface ContainerSpec {
   /** The flags for `podman run`. */
@@ -38,10 +38,10 @@ export function writeSecret(path: string, text: string): void {
 }
 
 /**
- * Writes a self-signed TLS certificate for `shopName` and its private key to the two paths. Returns the certificate.
+ * Writes a self-signed TLS certificate for `shopHostname` and its private key to the two paths. Returns the certificate.
  */
 export function writeCertificate(t: TestContext, certPath: string, keyPath: string): string {
-  const { cert, key } = makeCertificate(t, shopName);
+  const { cert, key } = makeCertificate(t, shopHostname);
   writeSecret(keyPath, readFileSync(key, "utf8"));
   copyFileSync(cert, certPath);
   return readFileSync(cert, "utf8");
@@ -50,12 +50,13 @@ export function writeCertificate(t: TestContext, certPath: string, keyPath: stri
 function runArguments({ flags, environment, words }: ContainerSpec): readonly string[] {
   const variables = Object.entries(environment).map(([name, value]) => `--env=${name}=${value}`);
   // By default Podman would make /run, /tmp and /var/tmp writable.
-  const common = ["--network=host", "--pull=never", "--read-only-tmpfs=false", ...limits];
-  return [...common, ...flags, ...variables, image, ...words];
+  const common = ["--network=host", "--pull=never", "--read-only-tmpfs=false", ...ulimitFlags];
+  return [...common, ...flags, ...variables, testImageTag, ...words];
 }
 
 /** Runs a container until it exits, and returns its output. Rejects if the exit code is not 0. */
-export const runOnce = (spec: ContainerSpec): Promise<string> => podman("run", "--rm", ...runArguments(spec));
+export const runToCompletion = (spec: ContainerSpec): Promise<string> =>
+  podman("run", "--rm", ...runArguments(spec));
 
 export class Container {
   readonly name = uniqueName("host");
@@ -96,13 +97,13 @@ export class Container {
     return succeeds(podman("healthcheck", "run", this.name));
   }
 
-  async healthy(): Promise<void> {
-    await eventually(`${this.name} is healthy`, () => this.isHealthy(), withinMs);
+  async waitUntilHealthy(): Promise<void> {
+    await eventually(`${this.name} is healthy`, () => this.isHealthy(), containerTimeoutMs);
   }
 
   /** Returns everything that the container has written to standard output and standard error. */
   logs(): Promise<string> {
-    return output("sh", ["-c", 'podman "$@" 2>&1', "sh", ...podmanFlags, "logs", this.name]);
+    return runForOutput("sh", ["-c", 'podman "$@" 2>&1', "sh", ...podmanFlags, "logs", this.name]);
   }
 
   async exitCode(): Promise<number> {
@@ -128,7 +129,7 @@ export async function waitUntilReplicasAgree(host: Container, count: number): Pr
     const isSettled = replicas.every(({ state }) => state === "leader" || state === "follower");
     return replicas.length === count && isSettled && new Set(replicas.map(({ orders }) => orders)).size === 1;
   };
-  await eventually(`${count} replicas agree`, agree, withinMs);
+  await eventually(`${count} replicas agree`, agree, containerTimeoutMs);
 }
 
 /** Waits until the host's archive contains exactly `orders` orders, according to `bazaar restore --check`. */
@@ -138,6 +139,6 @@ export async function waitUntilArchived(host: Container, orders: number): Promis
   await eventually(
     "the archive has all orders",
     async () => (await check()).includes(` ${orders} orders`),
-    withinMs,
+    containerTimeoutMs,
   );
 }

@@ -6,8 +6,8 @@ import { describe, test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
 import { root } from "../../scripts/check.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
-import { Container, image } from "./container.ts";
-import { buildImage, copyContext } from "./image.ts";
+import { Container, testImageTag } from "./container.ts";
+import { buildImage, copyBuildContext } from "./image.ts";
 import { providePodman } from "./podman.ts";
 
 describe("the container image", { skip: providePodman() }, () => {
@@ -27,7 +27,7 @@ describe("the container image", { skip: providePodman() }, () => {
       mkdirSync(dirname(join(checkout, file)), { recursive: true });
       writeFileSync(join(checkout, file), "");
     }
-    await copyContext(checkout, context);
+    await copyBuildContext(checkout, context);
     const copied = globSync(["**", "**/.*"], { cwd: context, withFileTypes: true })
       .filter((entry) => entry.isFile() || entry.name.startsWith("."))
       .map((entry) => join(entry.parentPath, entry.name).slice(context.length + 1));
@@ -35,13 +35,13 @@ describe("the container image", { skip: providePodman() }, () => {
   });
 
   test("the image runs a market as a non-root user, has `bazaar` on the path and stops gracefully", async (t) => {
-    await buildImage(image);
+    await buildImage(testImageTag);
     const market = await Container.start(t, {
       flags: ["--read-only", "--tmpfs=/tmp"],
       environment: {},
       words: [],
     });
-    await market.healthy();
+    await market.waitUntilHealthy();
     assert.equal(await market.exec("id", "-un"), "node\n");
     assert.match(await market.exec("bazaar", "status"), /leads in term/);
     const body = { name: "FishCo", quantity: 1 };

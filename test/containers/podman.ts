@@ -1,28 +1,28 @@
 /** Runs Podman with flags that also work inside a sandbox, which has no systemd and cannot raise resource limits. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { findProgram, installMissing } from "../../scripts/debian-tools.ts";
+import { findProgram, installMissingTools } from "../../scripts/debian-tools.ts";
 
-const programs = ["podman", "runc", "debootstrap"];
+const requiredPrograms = ["podman", "runc", "debootstrap"];
 
 /**
  * Installs the programs that the container tests need. Returns a reason to skip those tests, or `false` if they can
  * run.
  */
 export function providePodman(): string | false {
-  const tools = programs.map((name) => ({
+  const tools = requiredPrograms.map((name) => ({
     debianPackage: name,
     isThere: () => findProgram(name) !== undefined,
   }));
-  installMissing(tools);
+  installMissingTools(tools);
   const canRun = process.getuid?.() === 0 && tools.every(({ isThere }) => isThere());
-  return !canRun && `needs root, and: apt-get install ${programs.join(" ")}`;
+  return !canRun && `needs root, and: apt-get install ${requiredPrograms.join(" ")}`;
 }
 
 /**
  * Runs a program, and returns its standard output. If it fails, rejects with an error that has `stdout` and `stderr`.
  */
-export async function output(
+export async function runForOutput(
   program: string,
   words: readonly string[],
   options: { readonly cwd?: string; readonly env?: NodeJS.ProcessEnv } = {},
@@ -33,10 +33,10 @@ export async function output(
 export const podmanFlags = ["--runtime=runc", "--cgroup-manager=cgroupfs"];
 
 /** Resource limits for `podman run` and `podman build`. */
-export const limits = ["--ulimit=nofile=4096:4096", "--ulimit=nproc=4096:4096"];
+export const ulimitFlags = ["--ulimit=nofile=4096:4096", "--ulimit=nproc=4096:4096"];
 
 export const podman = (...words: readonly string[]): Promise<string> =>
-  output("podman", [...podmanFlags, ...words]);
+  runForOutput("podman", [...podmanFlags, ...words]);
 
 export const succeeds = (done: Promise<unknown>): Promise<boolean> =>
   done.then(

@@ -8,11 +8,11 @@ import type { TestContext } from "node:test";
 import { parseAllDocuments } from "yaml";
 import { root } from "../../scripts/check.ts";
 import { present } from "../../src/lib/assert.ts";
-import { callSecurely } from "../processes/https.test-support.ts";
-import { Container, type ContainerSpec, runOnce, writeSecret } from "./container.ts";
-import { output } from "./podman.ts";
+import { callOverHttps } from "../processes/https.test-support.ts";
+import { Container, type ContainerSpec, runToCompletion, writeSecret } from "./container.ts";
+import { runForOutput } from "./podman.ts";
 
-const chart = join(root, "deploy/chart");
+const chartDirectory = join(root, "deploy/chart");
 
 type Probe = "startupProbe" | "livenessProbe" | "readinessProbe";
 
@@ -47,9 +47,9 @@ interface Manifest {
   readonly spec: { readonly template: { readonly spec: PodSpec }; readonly externalTrafficPolicy?: string };
 }
 
-let addressesUsed = 1;
+let usedPodIpCount = 1;
 
-export class Release {
+export class HelmRelease {
   readonly #name: string;
   readonly #namespace: string;
   readonly pod: PodSpec;
@@ -67,21 +67,21 @@ export class Release {
    * Renders and lints the chart. `namespace` is a directory with a folder for each Secret, ConfigMap and
    * PersistentVolumeClaim. Rejects with Helm's error message if the values are invalid.
    */
-  static async render(helm: string, namespace: string, name: string, values: object): Promise<Release> {
+  static async render(helm: string, namespace: string, name: string, values: object): Promise<HelmRelease> {
     const file = join(namespace, "values.json");
     writeFileSync(file, JSON.stringify(values));
-    const text = await output(helm, ["template", name, chart, "--values", file]);
-    await output(helm, ["lint", "--strict", chart, "--values", file]);
+    const text = await runForOutput(helm, ["template", name, chartDirectory, "--values", file]);
+    await runForOutput(helm, ["lint", "--strict", chartDirectory, "--values", file]);
     const manifests: readonly Manifest[] = parseAllDocuments(text).map((document) => document.toJS());
     for (const { metadata, data = {} } of manifests)
       for (const [key, value] of Object.entries(data))
         writeSecret(join(namespace, metadata.name, key), value);
-    return new Release(name, namespace, manifests);
+    return new HelmRelease(name, namespace, manifests);
   }
 
   /** Runs a subcommand instead of `up` in the first pod's container. Resolves to its output. */
-  run(...words: readonly string[]): Promise<string> {
-    return runOnce({ ...this.#spec(this.pod.containers[0], 0), words });
+  runSubcommand(...words: readonly string[]): Promise<string> {
+    return runToCompletion({ ...this.#containerSpec(this.pod.containers[0], 0), words });
   }
 
   /**
@@ -89,12 +89,13 @@ export class Release {
    * fails.
    */
   async start(t: TestContext, ordinal: number): Promise<Container> {
-    for (const init of this.pod.initContainers ?? []) await runOnce(this.#spec(init, ordinal));
-    return await Container.start(t, this.#spec(this.pod.containers[0], ordinal));
+    for (const init of this.pod.initContainers ?? [])
+      await runToCompletion(this.#containerSpec(init, ordinal));
+    return await Container.start(t, this.#containerSpec(this.pod.containers[0], ordinal));
   }
 
   /** Stops and removes a pod as `kubectl delete pod` does. Resolves to the exit code. */
-  async delete(pod: Container): Promise<number> {
+  async deletePod(pod: Container): Promise<number> {
     await pod.exec(...this.pod.containers[0].lifecycle.preStop.exec.command);
     const code = await pod.stop(this.pod.terminationGracePeriodSeconds);
     await pod.remove();
@@ -105,22 +106,22 @@ export class Release {
     rmSync(join(this.#namespace, `data-${this.#name}-${ordinal}`), { recursive: true });
   }
 
-  async passes(probe: Probe, { port }: Container): Promise<boolean> {
+  async passesProbe(probe: Probe, { port }: Container): Promise<boolean> {
     const { path, scheme } = this.pod.containers[0][probe].httpGet;
     const url = `${scheme}://127.0.0.1:${port}${path}`;
     // A kubelet does not verify the certificate.
-    const asked = scheme === "HTTPS" ? callSecurely(url, { rejectUnauthorized: false }) : fetch(url);
+    const asked = scheme === "HTTPS" ? callOverHttps(url, { rejectUnauthorized: false }) : fetch(url);
     return (await asked.catch(() => undefined))?.status === 200;
   }
 
-  #spec(container: PodContainer, ordinal: number): ContainerSpec {
+  #containerSpec(container: PodContainer, ordinal: number): ContainerSpec {
     const { command, args, env, volumeMounts, securityContext } = container;
     const { runAsUser, runAsGroup, fsGroup } = this.pod.securityContext;
     const pod = `${this.#name}-${ordinal}`;
     // Give the pod a new loopback IP address on every start, as Kubernetes gives a replaced pod a new IP.
     const fields = new Map([
       ["metadata.name", pod],
-      ["status.podIP", `127.0.0.${++addressesUsed}`],
+      ["status.podIP", `127.0.0.${++usedPodIpCount}`],
     ]);
     const variables = env.map(({ name, value, valueFrom }) => [
       name,
@@ -136,7 +137,7 @@ export class Release {
         ...(command === undefined ? [] : [`--entrypoint=${JSON.stringify(command)}`]),
         ...volumeMounts.map(
           ({ name, mountPath, readOnly }) =>
-            `--volume=${this.#source(name, pod)}:${mountPath}${readOnly ? ":ro" : ""}`,
+            `--volume=${this.#volumeDirectory(name, pod)}:${mountPath}${readOnly ? ":ro" : ""}`,
         ),
       ],
       environment: Object.fromEntries(variables),
@@ -144,7 +145,7 @@ export class Release {
     };
   }
 
-  #source(name: string, pod: string): string {
+  #volumeDirectory(name: string, pod: string): string {
     const { secret, configMap, persistentVolumeClaim } =
       this.pod.volumes.find((each) => each.name === name) ?? {};
     const given = secret?.secretName ?? configMap?.name;

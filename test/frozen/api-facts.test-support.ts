@@ -5,7 +5,7 @@
 // biome-ignore lint/suspicious/noExplicitAny: any JSON
 type Json = Readonly<Record<string, any>>;
 
-export function apiFacts(description: Json): readonly string[] {
+export function listApiFacts(description: Json): readonly string[] {
   const facts = new Set<string>();
   const resolved = (node: Json): Json =>
     node.$ref === undefined

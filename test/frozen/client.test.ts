@@ -15,13 +15,13 @@ interface Sample {
   readonly result: object;
 }
 
-const linesOf = (name: string): string[] =>
+const readReleasedLines = (name: string): string[] =>
   readFileSync(new URL(`../released/format-6/${name}`, import.meta.url), "utf8")
     .trimEnd()
     .split("\n");
 
 const modules = await Promise.all(
-  linesOf("client-exports.txt").map(async (line) => {
+  readReleasedLines("client-exports.txt").map(async (line) => {
     const [file, ...names] = line.split(" ");
     return {
       file,
@@ -30,7 +30,7 @@ const modules = await Promise.all(
     };
   }),
 );
-const samples = linesOf("client-replies.jsonl").map((line) => JSON.parse(line) as Sample);
+const samples = readReleasedLines("client-replies.jsonl").map((line) => JSON.parse(line) as Sample);
 
 const parse = (parser: string, reply: unknown): object =>
   present(modules.find(({ names }) => names.includes(parser))?.exports[parser], parser)(reply);

@@ -23,11 +23,11 @@ import { ByteWriter } from "../../src/lib/bytes.ts";
 import type { Codec } from "../../src/lib/codec.ts";
 import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
 import { startWorld } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
-import { apiFacts } from "./api-facts.test-support.ts";
+import { listApiFacts } from "./api-facts.test-support.ts";
 import { replay } from "./replay.test-support.ts";
 
 const file = (name: string): URL => new URL(name, import.meta.url);
-const linesOf = (name: string): string[] => readFileSync(file(name), "utf8").trim().split("\n");
+const readLines = (name: string): string[] => readFileSync(file(name), "utf8").trim().split("\n");
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 
 const historyFile = file(`rules-${latestRules}.json.gz`);
@@ -46,13 +46,13 @@ function shapeOf(value: unknown, path: string): string[] {
   return [here, ...Object.entries(value).flatMap(([name, field]) => shapeOf(field, `${here}.${name}`))];
 }
 
-const frozenSamples = linesOf("samples.jsonl").map((line) => JSON.parse(line));
-const shapes = new Set(frozenSamples.flatMap(({ type, value }) => shapeOf(value, type)));
+const frozenSamples = readLines("samples.jsonl").map((line) => JSON.parse(line));
+const frozenShapes = new Set(frozenSamples.flatMap(({ type, value }) => shapeOf(value, type)));
 
-function sample<T>(type: string, codec: Codec<T>, value: T): void {
+function appendSampleIfNewShape<T>(type: string, codec: Codec<T>, value: T): void {
   const shape = shapeOf(value, type);
-  if (shape.every((path) => shapes.has(path))) return;
-  for (const path of shape) shapes.add(path);
+  if (shape.every((path) => frozenShapes.has(path))) return;
+  for (const path of shape) frozenShapes.add(path);
   const writer = new ByteWriter();
   codec.write(writer, value);
   const line = JSON.stringify({ type, hex: hex(writer.finish()), value }, (_, each) =>
@@ -82,7 +82,7 @@ function randomEntries(seed: number): Uint8Array[] {
   return commands.map((command, i) => encodeBatch(at + 100 * i, [encodeCommand(command)]));
 }
 
-function visit(entries: readonly Uint8Array[], see: typeof sample): void {
+function visitEncodedValues(entries: readonly Uint8Array[], see: typeof appendSampleIfNewShape): void {
   const [market, known] = [emptyMarket(), new StoredRowCache(schema)];
   for (const batch of entries.map(decodeBatch)) {
     const { replies, rows } = apply(market, batch, known);
@@ -99,20 +99,20 @@ function visit(entries: readonly Uint8Array[], see: typeof sample): void {
  * Tries seeds until it finds a random history that writes to every table added by the newest rules version, and returns
  * its entries.
  */
-function completeEntries(): Uint8Array[] {
+function findHistoryCoveringNewTables(): Uint8Array[] {
   for (let seed = 1; seed <= 100; seed++) {
     const entries = randomEntries(seed);
     const unwritten = new Set(
       schema.featureTables.filter(({ since }) => since === latestRules).map(({ name }) => name),
     );
-    visit(entries, (type) => unwritten.delete(type));
+    visitEncodedValues(entries, (type) => unwritten.delete(type));
     if (unwritten.size === 0) return entries;
   }
   throw new Error("no random history writes to every new table; improve the generators in lab/features");
 }
 
-const entries = completeEntries();
-visit(entries, sample);
+const entries = findHistoryCoveringNewTables();
+visitEncodedValues(entries, appendSampleIfNewShape);
 const history = { entries: entries.map(hex), ...(await replay(entries)) };
 writeFileSync(historyFile, gzipSync(JSON.stringify(history), { level: 9 }));
 
@@ -120,6 +120,6 @@ const rules = [...JSON.parse(readFileSync(file("rules.json"), "utf8")), schema.r
 writeFileSync(file("rules.json"), `${JSON.stringify(rules, undefined, 2)}\n`);
 
 const world = await startWorld({ token: "sesame" });
-const facts = new Set([...linesOf("api.txt"), ...apiFacts((await world.get("/openapi.json")).body)]);
+const facts = new Set([...readLines("api.txt"), ...listApiFacts((await world.get("/openapi.json")).body)]);
 writeFileSync(file("api.txt"), `${[...facts].sort().join("\n")}\n`);
 await world.close();

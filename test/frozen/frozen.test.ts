@@ -18,15 +18,17 @@ import { cancellationRow, orderRow } from "../../src/market/tables/rows.ts";
 import { copyReplies, copyRequests } from "../../src/protocol/copy.ts";
 import { readRequests } from "../../src/protocol/reads/read-request.ts";
 import { serviceFrames } from "../../src/protocol/service.ts";
-import { replay, type Summary } from "./replay.test-support.ts";
+import { type ReplaySummary, replay } from "./replay.test-support.ts";
 
 const read = (name: string): Buffer => readFileSync(new URL(name, import.meta.url));
-const histories = readdirSync(import.meta.dirname).filter((name) => name.endsWith(".json.gz"));
-const released = Math.max(...histories.map((name) => Number(/^rules-(\d+)/.exec(name)?.[1] ?? 0)));
+const historyFiles = readdirSync(import.meta.dirname).filter((name) => name.endsWith(".json.gz"));
+const latestReleasedRules = Math.max(
+  ...historyFiles.map((name) => Number(/^rules-(\d+)/.exec(name)?.[1] ?? 0)),
+);
 
-for (const name of byDepth([`rules-${released}.json.gz`], histories)) {
+for (const name of byDepth([`rules-${latestReleasedRules}.json.gz`], historyFiles)) {
   test(`replaying the recorded history ${name} gives the same state hashes, replies, changes and tables as when it was recorded`, async () => {
-    const frozen: Summary & { entries: string[] } = JSON.parse(gunzipSync(read(name)).toString());
+    const frozen: ReplaySummary & { entries: string[] } = JSON.parse(gunzipSync(read(name)).toString());
     const entries = frozen.entries.map((hex) => new Uint8Array(Buffer.from(hex, "hex")));
     for (const entry of entries) {
       const { at, commands } = decodeBatch(entry);
@@ -44,7 +46,7 @@ interface Sample {
   readonly value: { readonly kind?: string };
 }
 
-const withBytes = (_: string, value: { hex?: unknown; type?: unknown } | null) =>
+const reviveBytes = (_: string, value: { hex?: unknown; type?: unknown } | null) =>
   typeof value?.hex === "string" && value.type === undefined
     ? new Uint8Array(Buffer.from(value.hex, "hex"))
     : value;
@@ -52,10 +54,10 @@ const samples: readonly Sample[] = read("samples.jsonl")
   .toString()
   .trim()
   .split("\n")
-  .map((line) => JSON.parse(line, withBytes));
+  .map((line) => JSON.parse(line, reviveBytes));
 
 /** Returns a named codec for each frame type. It writes the frame's kind first, as the frozen samples do. */
-const framesAs = (prefix: string, frames: Readonly<Record<string, Frame<unknown>>>) =>
+const frameCodecs = (prefix: string, frames: Readonly<Record<string, Frame<unknown>>>) =>
   Object.entries(frames).map(([name, each]) => [
     `${prefix} ${name}`,
     variants(name, () => each.kind, { [each.kind]: each }),
@@ -65,9 +67,9 @@ const codecs: Readonly<Record<string, Codec<unknown>>> = Object.fromEntries([
   ...Object.entries({ command: schema.command, reply: schema.reply, journal: schema.journalRow }),
   ...Object.entries({ orders: orderRow, cancellations: cancellationRow }),
   ...schema.tables.map(({ name, row }) => [name, row]),
-  ...framesAs("frame", { ...serviceFrames, readRequests }),
-  ...framesAs("copy request", copyRequests),
-  ...framesAs("copy reply", copyReplies),
+  ...frameCodecs("frame", { ...serviceFrames, readRequests }),
+  ...frameCodecs("copy request", copyRequests),
+  ...frameCodecs("copy reply", copyReplies),
 ]);
 
 test("every frozen sample of a command, reply, row or frame still encodes to the same bytes, and decodes back", () => {
@@ -83,12 +85,12 @@ test("every frozen sample of a command, reply, row or frame still encodes to the
 test("no command or table is added to an already released rules version, and that version's settings are unchanged", () => {
   const frozen = new Set(samples.map(({ type, value }) => (type === "command" ? value.kind : type)));
   const claims = [...schema.commands, ...schema.featureTables].filter(
-    ({ since }) => typeof since === "number" && since <= released,
+    ({ since }) => typeof since === "number" && since <= latestReleasedRules,
   );
   assert.deepEqual(
     claims.map(({ name }) => name).filter((name) => !frozen.has(name)),
     [],
-    `their \`since\` must be ${released + 1}`,
+    `their \`since\` must be ${latestReleasedRules + 1}`,
   );
   const rules: readonly object[] = JSON.parse(read("rules.json").toString());
   // Pass the values through JSON, because the frozen file has `null` in place of Infinity.

@@ -14,7 +14,7 @@ import { encodeState } from "../../src/market/state/state-codec.ts";
 import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
 import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
 
-export interface Summary {
+export interface ReplaySummary {
   /** The state hash after every hundredth entry, and after the last. */
   readonly stateHashes: readonly string[];
   /** Digests of the encoded replies, states and changes, and of each database table. */
@@ -36,8 +36,9 @@ const digest = (parts: Iterable<Uint8Array | string>): string => {
  * A `JSON.stringify` replacer that sorts object keys and parses JSON text in columns, so that such text is compared by
  * value.
  */
-function canonical(_: string, value: unknown): unknown {
-  if (typeof value === "string" && /^[[{]["{]/.test(value)) return canonical("", JSON.parse(value));
+function canonicalJsonReplacer(_: string, value: unknown): unknown {
+  if (typeof value === "string" && /^[[{]["{]/.test(value))
+    return canonicalJsonReplacer("", JSON.parse(value));
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
@@ -55,13 +56,13 @@ function tableDigests(file: string): Record<string, string> {
   const digests = names.map((name) => {
     const columns = [database.pragma(`table_info(${name})`), database.pragma(`table_list(${name})`)];
     const rows = groupedTables.test(name) ? [] : database.prepare(`SELECT * FROM ${name}`).all();
-    return [`table ${name}`, digest([JSON.stringify([columns, rows], canonical)])];
+    return [`table ${name}`, digest([JSON.stringify([columns, rows], canonicalJsonReplacer)])];
   });
   database.close();
   return Object.fromEntries(digests);
 }
 
-export async function replay(entries: readonly Uint8Array[]): Promise<Summary> {
+export async function replay(entries: readonly Uint8Array[]): Promise<ReplaySummary> {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-frozen-"));
   try {
     const identity = { cluster: "frozen", replica: replicaId(1) };

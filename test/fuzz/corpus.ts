@@ -7,19 +7,19 @@ import {
   acknowledgement,
   at,
   goods,
+  idempotencyKeyId,
   inSession,
   named,
   openShop,
   order,
   type Shop,
   tick,
-  underKey,
 } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { encodeBatch, encodeCommand, encodeReply, latestRules, schema } from "../../src/app/schema.ts";
 import { ByteWriter } from "../../src/lib/bytes.ts";
 import type { FailureCode } from "../../src/lib/failure.ts";
-import type { Outgoing } from "../../src/lib/net/frame.ts";
+import type { OutgoingFrame } from "../../src/lib/net/frame.ts";
 import { itemId, logIndex, orderNumber, position, replicaId, term } from "../../src/lib/units.ts";
 import { marketState } from "../../src/market/state/market.ts";
 import { encodeState } from "../../src/market/state/state-codec.ts";
@@ -29,32 +29,32 @@ import { helloFrame } from "../../src/protocol/hello.ts";
 import { readRequests } from "../../src/protocol/reads/read-request.ts";
 import { serviceFrames } from "../../src/protocol/service.ts";
 
-export function bytesOf(write: (writer: ByteWriter) => void): Uint8Array {
+export function encodeWith(write: (writer: ByteWriter) => void): Uint8Array {
   const writer = new ByteWriter(256);
   write(writer);
   return writer.finish();
 }
 
 /** Encodes a frame in the form that decoders receive: one byte for its kind, then its body. */
-function frame<T>({ kind, write }: Outgoing<T>, content: T): Uint8Array {
-  return bytesOf((writer) => {
+function encodeFrame<T>({ kind, write }: OutgoingFrame<T>, content: T): Uint8Array {
+  return encodeWith((writer) => {
     writer.u8(kind);
     write(writer, content);
   });
 }
 
-const commands: readonly Command[] = [
+const sampleCommands: readonly Command[] = [
   order(inSession(0), "buy", named("Lamp", 2)),
-  { ...order(underKey(1), "sell", named("Rope", 40, 100)), reference: "r-1", customer: "größer" },
+  { ...order(idempotencyKeyId(1), "sell", named("Rope", 40, 100)), reference: "r-1", customer: "größer" },
   order(inSession(1), "buy", named("Lamp", 1, 500), { item: { kind: "id", id: itemId(2) }, quantity: 3 }),
   order(inSession(2), "buy", named("Unknown", 1)),
-  order(underKey(2), "buy", named("Lamp", 40)),
+  order(idempotencyKeyId(2), "buy", named("Lamp", 40)),
   {
     kind: "add-item",
     id: inSession(3),
     item: { name: "New", title: "Brand", topic: "t", priceMinor: 7, quantity: 9 },
   },
-  { kind: "add-item", id: underKey(3), item: { name: "lamp", priceMinor: 1, quantity: 1 } },
+  { kind: "add-item", id: idempotencyKeyId(3), item: { name: "lamp", priceMinor: 1, quantity: 1 } },
   {
     kind: "change-item",
     id: inSession(4),
@@ -64,10 +64,10 @@ const commands: readonly Command[] = [
     title: "T",
     topic: "t",
   },
-  { kind: "change-item", id: underKey(4), item: { kind: "name", name: "Rope" }, delta: 7 },
+  { kind: "change-item", id: idempotencyKeyId(4), item: { kind: "name", name: "Rope" }, delta: 7 },
   { kind: "cancel", id: inSession(5), order: orderNumber(0) },
-  { kind: "cancel", id: underKey(5), order: orderNumber(1) },
-  { kind: "cancel", id: underKey(6), order: orderNumber(1) },
+  { kind: "cancel", id: idempotencyKeyId(5), order: orderNumber(1) },
+  { kind: "cancel", id: idempotencyKeyId(6), order: orderNumber(1) },
   acknowledgement(4, [1, 3]),
   { kind: "open-session" },
   tick,
@@ -75,7 +75,7 @@ const commands: readonly Command[] = [
   tick,
 ];
 
-export interface History {
+export interface SampleHistory {
   readonly shop: Shop;
   readonly batches: readonly Uint8Array[];
   readonly commands: readonly Uint8Array[];
@@ -83,11 +83,11 @@ export interface History {
 }
 
 /** Runs the sample commands on a new market. Returns that market, with the encoded commands, batches and replies. */
-export function history(): History {
+export function buildSampleHistory(): SampleHistory {
   const shop = openShop();
-  const encoded = commands.map(encodeCommand);
-  const replies = commands.map((command) => encodeReply(shop.runOne(command)));
-  replies.push(...commands.slice(0, 2).map((command) => encodeReply(shop.runOne(command))));
+  const encoded = sampleCommands.map(encodeCommand);
+  const replies = sampleCommands.map((command) => encodeReply(shop.runOne(command)));
+  replies.push(...sampleCommands.slice(0, 2).map((command) => encodeReply(shop.runOne(command))));
   const batches = [
     encodeBatch(at, [encodeCommand({ kind: "found", rules: latestRules, definition: goods })]),
     encodeBatch(at, encoded),
@@ -97,34 +97,34 @@ export function history(): History {
   return { shop, batches, commands: encoded, replies };
 }
 
-function counted<T>(rows: readonly T[], write: (writer: ByteWriter, row: T) => void): Uint8Array {
-  return bytesOf((writer) => {
+function encodeRowsWithCount<T>(rows: readonly T[], write: (writer: ByteWriter, row: T) => void): Uint8Array {
+  return encodeWith((writer) => {
     writer.varint(rows.length);
     for (const row of rows) write(writer, row);
   });
 }
 
 /** Encodes the rows of each table, and the whole state, as replicas send them to each other. */
-export function rowsOf({ market, orders, cancellations, keyAnswers }: Shop) {
+export function encodeTableRows({ market, orders, cancellations, repliesByKey: keyAnswers }: Shop) {
   const state = marketState(market);
   return {
-    items: counted(state.items, itemsTable.row.write),
-    orders: counted(orders, orderRow.write),
-    cancellations: counted(cancellations, cancellationRow.write),
-    answers: counted(keyAnswers, schema.answer.write),
+    items: encodeRowsWithCount(state.items, itemsTable.row.write),
+    orders: encodeRowsWithCount(orders, orderRow.write),
+    cancellations: encodeRowsWithCount(cancellations, cancellationRow.write),
+    answers: encodeRowsWithCount(keyAnswers, schema.answer.write),
     state: Buffer.concat([...encodeState(schema, state, 100_000)]) as Uint8Array,
   };
 }
 
-export function hellos(cluster: string): Uint8Array[] {
+export function helloFrames(cluster: string): Uint8Array[] {
   const common = { cluster, id: 1, incarnation: 3 };
   return (["order", "frontend", "catalog", "copier"] as const).map((role) =>
-    bytesOf((writer) => helloFrame.write(writer, { ...common, role, name: `${role}-1` })),
+    encodeWith((writer) => helloFrame.write(writer, { ...common, role, name: `${role}-1` })),
   );
 }
 
 /** Returns sample encoded frames of the requests that front-ends, catalogs and snapshot copiers send to a replica. */
-export function requestFrames({ commands: encoded }: Pick<History, "commands">): Uint8Array[] {
+export function requestFrames({ commands: encoded }: Pick<SampleHistory, "commands">): Uint8Array[] {
   const filter = { item: "Lamp", customer: "c", reference: "r" } as const;
   const queries = [
     { kind: "position" },
@@ -139,24 +139,24 @@ export function requestFrames({ commands: encoded }: Pick<History, "commands">):
   );
   const submissions = encoded.map((command, correlationId) => ({ correlationId, command }));
   return [
-    frame(serviceFrames.submissions, submissions),
-    ...reads.map((some) => frame(readRequests, some)),
-    frame(serviceFrames.leaseRequest, { request: 1, session: 0 }),
-    frame(serviceFrames.acknowledgement, { session: 1, index: logIndex(9) }),
-    frame(serviceFrames.leaseEnd, { session: 1 }),
-    frame(serviceFrames.follow, { knownRules: latestRules, canReportAwaited: true }),
-    frame(serviceFrames.awaited, { position: position(7) }),
-    frame(copyRequests.begin, { atLeast: logIndex(1) }),
-    frame(copyRequests.more, {}),
-    frame(copyRequests.orders, { cursor: 0 }),
-    frame(copyRequests.cancellations, { cursor: 0 }),
-    frame(copyRequests.answers, { cursor: 0 }),
+    encodeFrame(serviceFrames.submissions, submissions),
+    ...reads.map((some) => encodeFrame(readRequests, some)),
+    encodeFrame(serviceFrames.leaseRequest, { request: 1, session: 0 }),
+    encodeFrame(serviceFrames.acknowledgement, { session: 1, index: logIndex(9) }),
+    encodeFrame(serviceFrames.leaseEnd, { session: 1 }),
+    encodeFrame(serviceFrames.follow, { knownRules: latestRules, canReportAwaited: true }),
+    encodeFrame(serviceFrames.awaited, { position: position(7) }),
+    encodeFrame(copyRequests.begin, { atLeast: logIndex(1) }),
+    encodeFrame(copyRequests.more, {}),
+    encodeFrame(copyRequests.orders, { cursor: 0 }),
+    encodeFrame(copyRequests.cancellations, { cursor: 0 }),
+    encodeFrame(copyRequests.answers, { cursor: 0 }),
   ];
 }
 
 /** Returns sample encoded frames of the replies and notifications that replicas and catalogs send. */
-export function replyFrames({ replies, shop }: Pick<History, "replies" | "shop">): Uint8Array[] {
-  const { items, orders, state } = rowsOf(shop);
+export function replyFrames({ replies, shop }: Pick<SampleHistory, "replies" | "shop">): Uint8Array[] {
+  const { items, orders, state } = encodeTableRows(shop);
   const failed: FailureCode = "unavailable";
   const here = { index: logIndex(7), position: position(12) };
   const outcomes = replies.map((reply, correlationId) => ({ kind: "reply", correlationId, reply }) as const);
@@ -170,16 +170,16 @@ export function replyFrames({ replies, shop }: Pick<History, "replies" | "shop">
   const scope = { kind: "items", items: [itemId(1), itemId(3)] } as const;
   const leadership = { term: term(4), leader: replicaId(3), leading: true };
   return [
-    frame(serviceFrames.leadership, leadership),
-    frame(serviceFrames.outcomes, [...outcomes, { kind: "failed", correlationId: 99, code: failed }]),
-    frame(serviceFrames.readReplies, readReplies),
-    frame(serviceFrames.leaseGrant, grant),
-    frame(serviceFrames.leaseRecall, { session: 3 }),
-    frame(serviceFrames.invalidation, { ...here, scope }),
-    frame(serviceFrames.feedItems, { ...here, last: true, rows: items }),
-    frame(serviceFrames.change, { ...here, rows: items }),
-    frame(copyReplies.state, { index: here.index, term: term(2), more: false, bytes: state }),
-    frame(copyReplies.rows, { rows: orders }),
-    frame(copyReplies.refused, { code: failed }),
+    encodeFrame(serviceFrames.leadership, leadership),
+    encodeFrame(serviceFrames.outcomes, [...outcomes, { kind: "failed", correlationId: 99, code: failed }]),
+    encodeFrame(serviceFrames.readReplies, readReplies),
+    encodeFrame(serviceFrames.leaseGrant, grant),
+    encodeFrame(serviceFrames.leaseRecall, { session: 3 }),
+    encodeFrame(serviceFrames.invalidation, { ...here, scope }),
+    encodeFrame(serviceFrames.feedItems, { ...here, last: true, rows: items }),
+    encodeFrame(serviceFrames.change, { ...here, rows: items }),
+    encodeFrame(copyReplies.state, { index: here.index, term: term(2), more: false, bytes: state }),
+    encodeFrame(copyReplies.rows, { rows: orders }),
+    encodeFrame(copyReplies.refused, { code: failed }),
   ];
 }

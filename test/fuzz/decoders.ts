@@ -18,12 +18,19 @@ import { readHello } from "../../src/protocol/hello.ts";
 import { serviceFrames } from "../../src/protocol/service.ts";
 import { readMessage as readRaftMessage } from "../../src/replication/embedded/message-codec.ts";
 import { checkRange } from "../../src/storage/state-copy/copied-row-checks.ts";
-import { bytesOf, hellos, history, replyFrames, requestFrames, rowsOf } from "./corpus.ts";
-import { receive, withLengthPrefix } from "./framing.ts";
-import { cuts, mutated } from "./mutations.ts";
-import { caseTarget, type Target, tryDecode } from "./target.ts";
+import {
+  buildSampleHistory,
+  encodeTableRows,
+  encodeWith,
+  helloFrames,
+  replyFrames,
+  requestFrames,
+} from "./corpus.ts";
+import { feedToConnection, withLengthPrefix } from "./framing.ts";
+import { mutationsOfCorpus, splitPositions } from "./mutations.ts";
+import { defineCaseTarget, type Target, tryDecode } from "./target.ts";
 
-function readRows(bytes: Uint8Array): void {
+function readItemRows(bytes: Uint8Array): void {
   const reader = new ByteReader(bytes);
   for (let left = reader.varint(); left > 0; left--) itemsTable.row.read(reader);
   reader.end();
@@ -41,8 +48,8 @@ const frameReaders = new Map<number, (body: ByteReader) => unknown>([
     outcomes.kind,
     (body) => outcomes.read(body).map((outcome) => outcome.kind === "reply" && decodeReply(outcome.reply)),
   ],
-  [feedItems.kind, (body) => readRows(feedItems.read(body).rows)],
-  [change.kind, (body) => readRows(change.read(body).rows)],
+  [feedItems.kind, (body) => readItemRows(feedItems.read(body).rows)],
+  [change.kind, (body) => readItemRows(change.read(body).rows)],
 ]);
 
 /** Decodes a frame's body according to its kind, as the receiving end of a connection does. */
@@ -56,7 +63,7 @@ function readFrame(kind: number, body: ByteReader): void {
  * Generates random varints and byte strings like the fields of Raft messages. Their number and order are random too, so
  * that fields added to the codec later are also covered.
  */
-const fields = fc
+const randomRaftFields = fc
   .array(
     fc.oneof(
       { weight: 4, arbitrary: fc.nat(3) },
@@ -67,7 +74,7 @@ const fields = fc
     { maxLength: 14 },
   )
   .map((values) =>
-    bytesOf((writer) => {
+    encodeWith((writer) => {
       for (const value of values) {
         if (typeof value === "number") writer.varint(value);
         else writer.bytes(value);
@@ -75,7 +82,7 @@ const fields = fc
     }),
   );
 
-const message = fc.tuple(fc.integer({ min: 30, max: 48 }), fields).map(([kind, body]) => {
+const randomRaftMessage = fc.tuple(fc.integer({ min: 30, max: 48 }), randomRaftFields).map(([kind, body]) => {
   return Uint8Array.of(kind, ...body);
 });
 
@@ -105,36 +112,44 @@ function readRow(reader: ByteReader): void {
 }
 
 export function decoderTargets(): Target[] {
-  const past = history();
+  const past = buildSampleHistory();
   const now = counters(past.shop.market);
-  const { items, orders, cancellations, answers, state } = rowsOf(past.shop);
+  const { items, orders, cancellations, answers, state } = encodeTableRows(past.shop);
   const tagged = [items, orders, cancellations, answers].map((rows, i) =>
     Uint8Array.of(i, ...rows.subarray(1)),
   );
   const requests = requestFrames(past);
   const replies = replyFrames(past);
   const sent = requests.map(withLengthPrefix);
-  const streams = fc.tuple(mutated([...sent, Buffer.concat(sent)]), cuts);
-  const messages = fc.oneof(message, mutated([Uint8Array.of(34, 5, 9, 4, 8, 0, 1, 1)]));
+  const streams = fc.tuple(mutationsOfCorpus([...sent, Buffer.concat(sent)]), splitPositions);
+  const messages = fc.oneof(randomRaftMessage, mutationsOfCorpus([Uint8Array.of(34, 5, 9, 4, 8, 0, 1, 1)]));
   const decoder = (
     name: string,
     count: number,
     given: readonly Uint8Array[] | fc.Arbitrary<Uint8Array>,
     read: (reader: ByteReader) => unknown,
   ): Target =>
-    caseTarget(name, "frames", count, given instanceof fc.Arbitrary ? given : mutated(given), (bytes) => {
-      return tryDecode(() => read(new ByteReader(bytes))) !== undefined;
-    });
+    defineCaseTarget(
+      name,
+      "frames",
+      count,
+      given instanceof fc.Arbitrary ? given : mutationsOfCorpus(given),
+      (bytes) => {
+        return tryDecode(() => read(new ByteReader(bytes))) !== undefined;
+      },
+    );
   /** Adapts a decoder that takes bytes to one that takes a reader. */
   const all =
     (decode: (bytes: Uint8Array) => unknown) =>
     (reader: ByteReader): unknown =>
       decode(reader.raw(reader.remaining));
   return [
-    decoder("wire/hello", 40_000, hellos("a-cluster"), (reader) => readHello(reader, "a-cluster")),
+    decoder("wire/hello", 40_000, helloFrames("a-cluster"), (reader) => readHello(reader, "a-cluster")),
     decoder("wire/frames", 160_000, [...requests, ...replies], (reader) => readFrame(reader.u8(), reader)),
     decoder("wire/copy-answers", 40_000, replies, (reader) => readMessage(copyReplies, reader.u8(), reader)),
-    caseTarget("wire/framing", "frames", 80_000, streams, ([bytes, at]) => receive(bytes, at, readFrame)),
+    defineCaseTarget("wire/framing", "frames", 80_000, streams, ([bytes, at]) =>
+      feedToConnection(bytes, at, readFrame),
+    ),
     decoder("log/messages", 160_000, messages, (reader) => readRaftFrame(reader.u8(), reader)),
     decoder("market/commands", 60_000, past.commands, all(decodeCommand)),
     decoder("market/entries", 100_000, past.batches, decodeAndApply),

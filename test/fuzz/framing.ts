@@ -7,8 +7,8 @@ import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
 import { type ByteReader, DecodeError } from "../../src/lib/bytes.ts";
 import { Connection } from "../../src/lib/net/connection.ts";
-import { bytesOf } from "./corpus.ts";
-import { cutUp } from "./mutations.ts";
+import { encodeWith } from "./corpus.ts";
+import { splitBytes } from "./mutations.ts";
 
 /** A fake socket with only the members that `Connection` uses. */
 class FakeSocket extends EventEmitter {
@@ -29,14 +29,14 @@ class FakeSocket extends EventEmitter {
 
 /** Prepends the 32-bit length that a frame has on the wire. */
 export function withLengthPrefix(frame: Uint8Array): Uint8Array {
-  return bytesOf((writer) => {
+  return encodeWith((writer) => {
     writer.u32(Math.max(0, frame.length - 1));
     writer.raw(frame.length === 0 ? Uint8Array.of(0) : frame);
   });
 }
 
 /** Feeds the bytes to a connection, split at the positions `at`. Returns whether the connection stayed open. */
-export function receive(
+export function feedToConnection(
   bytes: Uint8Array,
   at: readonly number[],
   read: (kind: number, body: ByteReader) => void,
@@ -53,7 +53,7 @@ export function receive(
       closedBy = error;
     },
   });
-  for (const piece of cutUp(bytes, at)) if (!socket.destroyed) socket.emit("data", Buffer.from(piece));
+  for (const piece of splitBytes(bytes, at)) if (!socket.destroyed) socket.emit("data", Buffer.from(piece));
   assert.equal(connection.closed, socket.destroyed);
   assert.ok(handed <= bytes.length, "no byte is handed on twice");
   if (closedBy !== undefined) assert.ok(closedBy instanceof DecodeError, String(closedBy));

@@ -4,17 +4,22 @@
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { formatReport, runPlan } from "./plan.ts";
+import { formatReport, runFuzzPlan } from "./plan.ts";
 
-const depth = process.env.BAZAAR_TEST_DEPTH === "full" ? 1 : 0.1;
+const caseCountFactor = process.env.BAZAAR_TEST_DEPTH === "full" ? 1 : 0.1;
 
 /**
  * Runs at most a sixteenth of a full run's cases, and leaves out the timing checks. The time budget `ms` is divided
  * among all targets. It gives each decoder about half a minute, so that even a busy machine finishes all cases.
  */
-const plan = { seed: 1, share: 0.0625 * depth, ms: 2_400_000, skip: ["crowding", "store/sqlite-copies"] };
+const plan = {
+  seed: 1,
+  share: 0.0625 * caseCountFactor,
+  ms: 2_400_000,
+  skip: ["crowding", "store/sqlite-copies"],
+};
 
-const reports = await runPlan(plan, () => {});
+const reports = await runFuzzPlan(plan, () => {});
 
 describe("a short fuzzing run with a fixed seed", () => {
   for (const report of reports) {
@@ -33,7 +38,7 @@ describe("a short fuzzing run with a fixed seed", () => {
     ] as const) {
       const some = reports.filter((report) => report.unit === unit);
       const total = some.reduce((sum, { count }) => sum + count, 0);
-      assert.ok(total >= least * depth, `${total} ${unit}`);
+      assert.ok(total >= least * caseCountFactor, `${total} ${unit}`);
     }
   });
 });

@@ -1,32 +1,32 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Ledger } from "./fuzzed-market.ts";
+import { EffectLedger } from "./fuzzed-market.ts";
 
-function note(ledger: Ledger, delta: number, headers: Record<string, string>) {
+function recordStockChange(ledger: EffectLedger, delta: number, headers: Record<string, string>) {
   const reply = Buffer.from('{"data":{"id":2}}');
-  ledger.noteChange(
+  ledger.recordItemChange(
     { body: Buffer.from(JSON.stringify({ delta })) },
     { status: 200, headers: new Map(Object.entries(headers)), body: reply, closes: false },
   );
 }
 
 test("the fuzzer's record of expected stock counts a stock change even if its only reply is marked as replayed", () => {
-  const ledger = new Ledger();
-  note(ledger, 5, { "idempotency-key": "one", "idempotent-replayed": "true" });
-  assert.equal(ledger.adjustment(2), 5);
+  const ledger = new EffectLedger();
+  recordStockChange(ledger, 5, { "idempotency-key": "one", "idempotent-replayed": "true" });
+  assert.equal(ledger.stockDelta(2), 5);
 });
 
 test("the fuzzer's record of expected stock counts a stock change once per idempotency key, whether or not the key is quoted", () => {
-  const ledger = new Ledger();
-  note(ledger, 5, { "idempotency-key": "one" });
-  note(ledger, 5, { "idempotency-key": '"one"', "idempotent-replayed": "true" });
-  note(ledger, -2, { "idempotency-key": "two" });
-  assert.equal(ledger.adjustment(2), 3);
+  const ledger = new EffectLedger();
+  recordStockChange(ledger, 5, { "idempotency-key": "one" });
+  recordStockChange(ledger, 5, { "idempotency-key": '"one"', "idempotent-replayed": "true" });
+  recordStockChange(ledger, -2, { "idempotency-key": "two" });
+  assert.equal(ledger.stockDelta(2), 3);
 });
 
 test("the fuzzer's record of expected stock ignores an accepted PATCH with an empty body", () => {
-  const ledger = new Ledger();
+  const ledger = new EffectLedger();
   const [headers, body] = [new Map([["idempotency-key", "one"]]), Buffer.from('{"data":{"id":2}}')];
-  ledger.noteChange({ body: Buffer.alloc(0) }, { status: 200, headers, body, closes: false });
-  assert.equal(ledger.adjustment(2), 0);
+  ledger.recordItemChange({ body: Buffer.alloc(0) }, { status: 200, headers, body, closes: false });
+  assert.equal(ledger.stockDelta(2), 0);
 });

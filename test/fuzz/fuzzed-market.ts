@@ -62,7 +62,7 @@ export class FuzzedMarket {
 }
 
 /** Returns each process's name, pid and restart count, which fuzzing must not change. */
-export async function incarnationsOf({ market }: FuzzedMarket): Promise<readonly unknown[]> {
+export async function listProcessIncarnations({ market }: FuzzedMarket): Promise<readonly unknown[]> {
   const { processes } = await market.untilHealthy();
   return processes.map(({ name, pid, restarts }) => ({ name, pid, restarts }));
 }
@@ -70,24 +70,24 @@ export async function incarnationsOf({ market }: FuzzedMarket): Promise<readonly
 const mebibyte = 2 ** 20;
 
 /** Returns each process's resident memory in MiB. */
-export async function residentMiBOf({ market }: FuzzedMarket): Promise<ReadonlyMap<string, number>> {
+export async function readResidentMiB({ market }: FuzzedMarket): Promise<ReadonlyMap<string, number>> {
   const { processes } = await market.status();
   const size = ({ rssBytes = 0 }: ProcessRow): number => Math.round(rssBytes / mebibyte);
   return new Map(processes.map((row) => [row.name, size(row)]));
 }
 
-interface ShownOrder {
+interface ListedOrder {
   readonly number: number;
   readonly status: string;
   readonly type: "buy" | "sell";
   readonly lines: readonly { readonly id: number; readonly quantity: number }[];
 }
 
-async function everyOrder(fuzzed: FuzzedMarket): Promise<ShownOrder[]> {
-  const orders: ShownOrder[] = [];
+async function fetchAllOrders(fuzzed: FuzzedMarket): Promise<ListedOrder[]> {
+  const orders: ListedOrder[] = [];
   for (let before = ""; ; ) {
     const page = await fuzzed.get(`/orders?limit=1000${before}`);
-    orders.push(...(page.data as ShownOrder[]));
+    orders.push(...(page.data as ListedOrder[]));
     if (page.next === undefined) return orders;
     before = `&before=${page.next}`;
   }
@@ -97,31 +97,31 @@ async function everyOrder(fuzzed: FuzzedMarket): Promise<ShownOrder[]> {
  * Records the orders, new items and stock changes that replies have confirmed, to compare them with the market
  * afterwards.
  */
-export class Ledger {
-  readonly placed = new Set<number>();
-  readonly added = new Set<number>();
+export class EffectLedger {
+  readonly placedOrderNumbers = new Set<number>();
+  readonly addedItemIds = new Set<number>();
   /**
    * The number of orders and items that may or may not have been added, because their requests got no answer or an
    * unknown outcome.
    */
-  unknown = 0;
+  unknownOutcomeCount = 0;
   /** The net units that PATCH requests added to each item's stock, keyed by item id. */
-  readonly #adjusted = new Map<number, number>();
-  /** The idempotency keys of the stock changes that `#adjusted` already includes. */
-  readonly #keys = new Set<string>();
+  readonly #stockDeltaByItem = new Map<number, number>();
+  /** The idempotency keys of the stock changes that `#stockDeltaByItem` already includes. */
+  readonly #recordedIdempotencyKeys = new Set<string>();
   /** Whether a stock change has an unknown outcome, in which case stock levels cannot be checked. */
-  unsure = false;
+  isStockUncertain = false;
 
   /** Records the orders and items that the reply to a successful POST confirms. */
-  note(body: Buffer): void {
+  recordPostReply(body: Buffer): void {
     const { data } = JSON.parse(body.toString()) as { readonly data?: unknown };
     for (const one of Array.isArray(data)
       ? (data as { readonly data?: unknown }[]).map((slot) => slot.data)
       : [data]) {
       if (typeof one !== "object" || one === null) continue;
       const { order_number: number, id } = one as Record<string, unknown>;
-      if (typeof number === "number") this.placed.add(number);
-      else if (typeof id === "number") this.added.add(id);
+      if (typeof number === "number") this.placedOrderNumbers.add(number);
+      else if (typeof id === "number") this.addedItemIds.add(id);
     }
   }
 
@@ -130,33 +130,35 @@ export class Ledger {
    * identify duplicates here: after a leader change, the front-end retries by itself, so even the first reply may be a
    * replay.
    */
-  noteChange({ body }: Pick<FuzzRequest, "body">, reply: Reply): void {
-    if (reply.status === 504) this.unsure = true;
+  recordItemChange({ body }: Pick<FuzzRequest, "body">, reply: Reply): void {
+    if (reply.status === 504) this.isStockUncertain = true;
     if (reply.status !== 200 || body === undefined || body.length === 0) return;
     const key = present(reply.headers.get("idempotency-key"), "a change's key").replace(/^"(.*)"$/, "$1");
-    if (this.#keys.has(key)) return;
-    this.#keys.add(key);
+    if (this.#recordedIdempotencyKeys.has(key)) return;
+    this.#recordedIdempotencyKeys.add(key);
     const { delta = 0 } = JSON.parse(body.toString().replace(/^\ufeff/, "")) as { readonly delta?: number };
     const { data } = JSON.parse(reply.body.toString()) as { readonly data: { readonly id: number } };
-    this.#adjusted.set(data.id, this.adjustment(data.id) + delta);
+    this.#stockDeltaByItem.set(data.id, this.stockDelta(data.id) + delta);
   }
 
   /** Returns the net units that PATCH requests have added to an item's stock. */
-  adjustment(id: number): number {
-    return this.#adjusted.get(id) ?? 0;
+  stockDelta(id: number): number {
+    return this.#stockDeltaByItem.get(id) ?? 0;
   }
 
   /** Compares the recorded effects with the market's actual orders and stock. Returns a message for each difference. */
-  async differences(fuzzed: FuzzedMarket): Promise<string[]> {
+  async findDifferences(fuzzed: FuzzedMarket): Promise<string[]> {
     const found: string[] = [];
-    const orders = await everyOrder(fuzzed);
-    const untold = orders.filter(({ number }) => !this.placed.has(number)).map(({ number }) => number);
-    if (untold.length > this.unknown) {
+    const orders = await fetchAllOrders(fuzzed);
+    const untold = orders
+      .filter(({ number }) => !this.placedOrderNumbers.has(number))
+      .map(({ number }) => number);
+    if (untold.length > this.unknownOutcomeCount) {
       found.push(
-        `${untold.length} orders that no reply confirmed (${untold.slice(0, 9)}), ${this.unknown} unknown`,
+        `${untold.length} orders that no reply confirmed (${untold.slice(0, 9)}), ${this.unknownOutcomeCount} unknown`,
       );
     }
-    const lost = this.placed.size - (orders.length - untold.length);
+    const lost = this.placedOrderNumbers.size - (orders.length - untold.length);
     if (lost !== 0) found.push(`${lost} acknowledged orders are missing`);
     const net = new Map<number, number>();
     for (const { type, status, lines } of orders) {
@@ -168,11 +170,11 @@ export class Ledger {
     for (const [i, { name, quantity }] of marketItems.entries()) {
       const item = dataOf(await call(`${fuzzed.market.url}/wares/${i + 1}`));
       const shown = Number(item.quantity) + Number(item.held);
-      const expected = quantity + (net.get(i + 1) ?? 0) + this.adjustment(i + 1);
-      if (shown !== expected && !this.unsure)
+      const expected = quantity + (net.get(i + 1) ?? 0) + this.stockDelta(i + 1);
+      if (shown !== expected && !this.isStockUncertain)
         found.push(`${name}: ${shown} are left, its orders leave ${expected}`);
     }
-    const check = await fuzzed.market.differences("--deep");
+    const check = await fuzzed.market.findReplicaDifferences("--deep");
     return check === "" ? found : [...found, check];
   }
 }

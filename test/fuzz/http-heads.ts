@@ -1,17 +1,17 @@
 /** Generators of valid and malformed paths, query strings and header lines for fuzzed HTTP requests. */
 import fc from "fast-check";
 import { anyCharacter } from "../../src/lib/characters.test-support.ts";
-import { mostly, words } from "./mutations.ts";
+import { mostly, splitWords } from "./mutations.ts";
 
-export const itemNames = [...words("Lamp lamp Äpfel a/b 100% Rare Rope Anvil"), "🦊 fox", "Nothing"];
+export const itemNames = [...splitWords("Lamp lamp Äpfel a/b 100% Rare Rope Anvil"), "🦊 fox", "Nothing"];
 
 const awkwardSegments = [
-  ...words(String.raw`.. . %2e%2e %2e%2e%2f%2e%2e%2fetc%2fpasswd % %2 %zz %00 %ff%fe %ED%A0%80 %E0%80%AF %C3%84pfel
+  ...splitWords(String.raw`.. . %2e%2e %2e%2e%2f%2e%2e%2fetc%2fpasswd % %2 %zz %00 %ff%fe %ED%A0%80 %E0%80%AF %C3%84pfel
     __proto__ constructor 0 -1 007 1e3 9007199254740993 ;x=1 * a+b ~ | \ {name} a;b,c`),
   ...["", "9".repeat(40), "a".repeat(1_000), "%F0%9F%A6%8A".repeat(128), "%41".repeat(600)],
 ];
 
-export const segments: fc.Arbitrary<string> = mostly(
+export const pathSegments: fc.Arbitrary<string> = mostly(
   fc.oneof(fc.constantFrom(...itemNames).map(encodeURIComponent), fc.nat(20).map(String)),
   3,
   fc.oneof(
@@ -29,7 +29,7 @@ function percentEncode(text: string): string {
 }
 
 export const oddPaths: readonly string[] = [
-  ...words(`/ // /api /api/ /api/api/orders * /orders/ /orders// /orders/0/ /orders/batch/ /Orders /orders;a=1
+  ...splitWords(`/ // /api /api/ /api/api/orders * /orders/ /orders// /orders/0/ /orders/batch/ /Orders /orders;a=1
     /orders%2fbatch /%6frders /wares/../orders /wares/Lamp/../../orders /..%2f..%2f http://elsewhere/orders
     http://elsewhere /%00 /openapi.json%00 /wares? /wares?&& /wares?= /wares?a /metrics?x=1 /.git/config`),
   ...[`/${"a".repeat(9_000)}`, `/wares/${"%61".repeat(2_000)}`, `/wares?q=${"a".repeat(9_000)}`],
@@ -38,8 +38,10 @@ export const oddPaths: readonly string[] = [
 /** These paths are invalid in a request line, so nothing after them on the connection can be trusted. */
 export const brokenPaths = ["/a b", "/a\tb", "/\0", "/\x7f", "", "orders", "/\xff\xfe", "/a\nb"];
 
-const awkwardValues = [
-  ...words(`0 1 1000 1001 -1 1.5 abc 9007199254740991 % %E0%A4 %00 stale strong aTE a+b a=b %F0%9F%A6%8A`),
+const awkwardQueryValues = [
+  ...splitWords(
+    `0 1 1000 1001 -1 1.5 abc 9007199254740991 % %E0%A4 %00 stale strong aTE a+b a=b %F0%9F%A6%8A`,
+  ),
   ...["", "9".repeat(17), "a".repeat(300)],
 ];
 
@@ -59,12 +61,12 @@ const queryValues: Readonly<Record<string, readonly string[]>> = {
 /**
  * Generates query strings for a route that accepts the parameters `known`: empty ones, valid ones, and invalid ones.
  */
-export function queries(known: readonly string[]): fc.Arbitrary<string> {
+export function queryStrings(known: readonly string[]): fc.Arbitrary<string> {
   const one = (name: string): fc.Arbitrary<string> =>
     mostly(
-      fc.constantFrom(...(queryValues[name] ?? awkwardValues)),
+      fc.constantFrom(...(queryValues[name] ?? awkwardQueryValues)),
       4,
-      fc.constantFrom(...awkwardValues),
+      fc.constantFrom(...awkwardQueryValues),
     ).map((value) => `${name}=${value}`);
   // Leave out `atLeast`, because a read that waits for a log position that never comes takes seconds.
   const names = known.filter((name) => name !== "atLeast");
@@ -82,14 +84,14 @@ export function queries(known: readonly string[]): fc.Arbitrary<string> {
   );
 }
 
-const ownKeys = fc.oneof(
+const validIdempotencyKeys = fc.oneof(
   fc
     .string({ minLength: 1, maxLength: 40, unit: fc.constantFrom(..."abcdefgh0123456789-_.:/") })
     .map((key) => `k${key}`),
   fc.constantFrom("one", "two", "three", "k".repeat(255)),
 );
 
-const oddKeys = fc.oneof(
+const oddIdempotencyKeys = fc.oneof(
   fc.constantFrom("", " ", "a b", "\t", "k".repeat(256), "k".repeat(5_000), "bz-", "bz-1-1-00000000"),
   fc.constantFrom(
     "bz-1-1-1-00000000",
@@ -102,14 +104,17 @@ const oddKeys = fc.oneof(
   ),
 );
 
-export const keyLines: fc.Arbitrary<readonly string[]> = fc.oneof(
+export const idempotencyKeyHeaders: fc.Arbitrary<readonly string[]> = fc.oneof(
   { weight: 4, arbitrary: fc.constant([]) },
-  { weight: 4, arbitrary: ownKeys.map((key) => [`Idempotency-Key: ${key}`]) },
-  { weight: 1, arbitrary: oddKeys.map((key) => [`Idempotency-Key: ${key}`]) },
-  { weight: 1, arbitrary: ownKeys.map((key) => [`idempotency-key: ${key}`, `IDEMPOTENCY-KEY: ${key}2`]) },
+  { weight: 4, arbitrary: validIdempotencyKeys.map((key) => [`Idempotency-Key: ${key}`]) },
+  { weight: 1, arbitrary: oddIdempotencyKeys.map((key) => [`Idempotency-Key: ${key}`]) },
+  {
+    weight: 1,
+    arbitrary: validIdempotencyKeys.map((key) => [`idempotency-key: ${key}`, `IDEMPOTENCY-KEY: ${key}2`]),
+  },
 );
 
-export const typeLines: fc.Arbitrary<readonly string[]> = mostly(
+export const contentTypeHeaders: fc.Arbitrary<readonly string[]> = mostly(
   fc.constant(["Content-Type: application/json"]),
   12,
   fc.constantFrom<(readonly string[])[]>(
@@ -130,7 +135,7 @@ export const typeLines: fc.Arbitrary<readonly string[]> = mostly(
 );
 
 /** Unusual header lines that do not affect where the request's body ends. */
-export const otherLines: fc.Arbitrary<readonly string[]> = mostly(
+export const miscellaneousHeaders: fc.Arbitrary<readonly string[]> = mostly(
   fc.constant([]),
   8,
   fc.constantFrom<(readonly string[])[]>(
@@ -155,7 +160,7 @@ export const otherLines: fc.Arbitrary<readonly string[]> = mostly(
 );
 
 /** Sets of header lines that an HTTP parser must reject, because they are malformed or too large. */
-export const brokenLines: readonly (readonly string[])[] = [
+export const malformedHeaders: readonly (readonly string[])[] = [
   ["Ho st: x"],
   ["X: a\0b"],
   ["X: a\x01b"],

@@ -6,14 +6,14 @@
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
-import { type FuzzedMarket, Ledger, residentMiBOf } from "./fuzzed-market.ts";
-import { cutUp } from "./mutations.ts";
-import { readReplies } from "./replies.ts";
-import { type Conversation, closingRequest, conversations, readCalls } from "./requests.ts";
-import { type Budget, type Result, runCases } from "./target.ts";
+import { EffectLedger, type FuzzedMarket, readResidentMiB } from "./fuzzed-market.ts";
+import { splitBytes } from "./mutations.ts";
+import { parseHttpReplies } from "./replies.ts";
+import { type Conversation, closingRequest, randomConversations, readApiOperations } from "./requests.ts";
+import { type FuzzBudget, type FuzzResult, runCases } from "./target.ts";
 
-const answerWithinMs = 40_000;
-const lanes = 16;
+const replyTimeoutMs = 40_000;
+const concurrentConnections = 16;
 /** The average number of requests on one connection. */
 const requestsPerConversation = 6;
 /**
@@ -39,7 +39,7 @@ export async function sendAndReceive(
     socket.once("close", () => resolve());
     const timer = setTimeout(
       () => reject(new Error("the server neither answered nor hung up")),
-      answerWithinMs,
+      replyTimeoutMs,
     );
     for (const piece of pieces) {
       if (!socket.writable) break;
@@ -54,7 +54,7 @@ export async function sendAndReceive(
   return Buffer.concat(received);
 }
 
-interface Tally {
+interface ReplyTally {
   requests: number;
   readonly statuses: Map<number, number>;
 }
@@ -77,21 +77,21 @@ async function withRequestsInError(
 async function runConversation(
   port: number,
   given: Conversation,
-  ledger: Ledger,
-  tally: Tally,
+  ledger: EffectLedger,
+  tally: ReplyTally,
 ): Promise<void> {
   const clear = given.requests.every(({ framed }) => framed);
   const requests = clear && !given.halfClosed ? [...given.requests, closingRequest] : given.requests;
   const bytes = Buffer.concat(requests.map((request) => request.bytes));
-  const received = await sendAndReceive(port, cutUp(bytes, given.cuts), !clear || given.halfClosed);
-  const replies = readReplies(received, requests);
+  const received = await sendAndReceive(port, splitBytes(bytes, given.cuts), !clear || given.halfClosed);
+  const replies = parseHttpReplies(received, requests);
   tally.requests += requests.length;
   for (const [i, reply] of replies.entries()) {
     tally.statuses.set(reply.status, (tally.statuses.get(reply.status) ?? 0) + 1);
     const request = requests[Math.min(i, requests.length - 1)];
-    if (request?.method === "POST" && reply.status === 200) ledger.note(reply.body);
-    if (request?.method === "PATCH") ledger.noteChange(request, reply);
-    if (request !== undefined && reply.status === 504) ledger.unknown += request.changes;
+    if (request?.method === "POST" && reply.status === 200) ledger.recordPostReply(reply.body);
+    if (request?.method === "PATCH") ledger.recordItemChange(request, reply);
+    if (request !== undefined && reply.status === 504) ledger.unknownOutcomeCount += request.changes;
     if (reply.status >= 500 && request?.framed === true) {
       assert.ok(
         request.failures.includes(reply.status),
@@ -103,8 +103,8 @@ async function runConversation(
   const framed = requests.filter((request) => request.framed);
   const due = over === -1 ? framed.length : Math.min(over + 1, framed.length);
   for (const { method, changes } of framed.slice(replies.length)) {
-    ledger.unknown += changes;
-    if (method === "PATCH") ledger.unsure = true;
+    ledger.unknownOutcomeCount += changes;
+    if (method === "PATCH") ledger.isStockUncertain = true;
   }
   assert.ok(
     replies.length >= due,
@@ -115,7 +115,10 @@ async function runConversation(
 
 const formatBytes = (bytes: Buffer): string => JSON.stringify(bytes.subarray(0, 300).toString("latin1"));
 
-function memoryGrowthOf(before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): string[] {
+function findExcessMemoryGrowth(
+  before: ReadonlyMap<string, number>,
+  after: ReadonlyMap<string, number>,
+): string[] {
   return [...after]
     .map(([name, mib]) => ({ name, grown: mib - (before.get(name) ?? 0) }))
     .filter(({ grown }) => grown > memoryGrowthMiBMax)
@@ -128,28 +131,28 @@ const formatCounts = (map: ReadonlyMap<unknown, number>): string =>
     .map(([key, value]) => `${key}: ${value}`)
     .join(", ");
 
-export async function runHttpTarget(fuzzed: FuzzedMarket, budget: Budget): Promise<Result> {
-  const given = conversations(readCalls(await fuzzed.get("/openapi.json")));
-  const ledger = new Ledger();
-  const tally: Tally = { requests: 0, statuses: new Map() };
+export async function runHttpTarget(fuzzed: FuzzedMarket, budget: FuzzBudget): Promise<FuzzResult> {
+  const given = randomConversations(readApiOperations(await fuzzed.get("/openapi.json")));
+  const ledger = new EffectLedger();
+  const tally: ReplyTally = { requests: 0, statuses: new Map() };
   const converseOrTell = (conversation: Conversation): Promise<void> =>
     withRequestsInError(conversation, (said) => runConversation(fuzzed.market.port, said, ledger, tally));
   const run = async (share: number, seed: number) => {
     const count = (budget.count / requestsPerConversation) * share;
     const part = { ...budget, seed, count, ms: budget.ms * share };
-    const { failures } = await runCases("http", part, given, converseOrTell, lanes);
+    const { failures } = await runCases("http", part, given, converseOrTell, concurrentConnections);
     return failures;
   };
   const failures = [...(await run(0.1, budget.seed))];
-  const warm = await residentMiBOf(fuzzed);
+  const warm = await readResidentMiB(fuzzed);
   if (budget.path === undefined && failures.length === 0)
-    failures.push(...(await run(0.9, budget.seed + lanes)));
-  const resident = await residentMiBOf(fuzzed);
-  const wrong = [...(await ledger.differences(fuzzed)), ...memoryGrowthOf(warm, resident)];
+    failures.push(...(await run(0.9, budget.seed + concurrentConnections)));
+  const resident = await readResidentMiB(fuzzed);
+  const wrong = [...(await ledger.findDifferences(fuzzed)), ...findExcessMemoryGrowth(warm, resident)];
   failures.push(...wrong.map((what) => ({ what, replay: "" })));
   const figures = {
     replies: formatCounts(tally.statuses),
-    effects: `${ledger.placed.size} orders, ${ledger.added.size} items, ${ledger.unknown} outcomes unknown`,
+    effects: `${ledger.placedOrderNumbers.size} orders, ${ledger.addedItemIds.size} items, ${ledger.unknownOutcomeCount} outcomes unknown`,
     "MiB after a tenth": formatCounts(warm),
     "MiB at the end": formatCounts(resident),
     "bound of growth": `${memoryGrowthMiBMax} MiB each`,

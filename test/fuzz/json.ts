@@ -47,7 +47,7 @@ const numberOrDefault = (schema: Schema, name: string, otherwise: number): numbe
   return typeof value === "number" ? value : otherwise;
 };
 
-function integers(schema: Schema): fc.Arbitrary<unknown> {
+function integersForSchema(schema: Schema): fc.Arbitrary<unknown> {
   const min = numberOrDefault(schema, "minimum", 0);
   const max = numberOrDefault(schema, "maximum", 1_000_000);
   return fc.oneof(
@@ -57,7 +57,7 @@ function integers(schema: Schema): fc.Arbitrary<unknown> {
   );
 }
 
-function strings(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
+function stringsForSchema(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
   if (Array.isArray(schema.enum)) return fc.constantFrom(...(schema.enum as unknown[]));
   if (schema.format === "date-time") {
     const times = fc.integer({ min: 0, max: 2 ** 42 }).map((ms) => new Date(ms).toISOString());
@@ -70,10 +70,10 @@ function strings(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown
   );
 }
 
-function objects(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
+function objectsForSchema(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
   if (schema.properties === undefined) {
-    const values = fromSchema(schema.additionalProperties as Schema, texts);
-    return fc.dictionary(strings({}, texts) as fc.Arbitrary<string>, values, {
+    const values = valuesForSchema(schema.additionalProperties as Schema, texts);
+    return fc.dictionary(stringsForSchema({}, texts) as fc.Arbitrary<string>, values, {
       maxKeys: 3,
       noNullPrototype: true,
     });
@@ -81,7 +81,7 @@ function objects(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown
   const required = schema.required as readonly string[];
   const properties = Object.entries(schema.properties as Readonly<Record<string, Schema>>);
   const record = fc.record(
-    Object.fromEntries(properties.map(([name, property]) => [name, fromSchema(property, texts)])),
+    Object.fromEntries(properties.map(([name, property]) => [name, valuesForSchema(property, texts)])),
     { requiredKeys: [...required], noNullPrototype: true },
   );
   const names = fc.constantFrom(...properties.map(([name]) => name), "__proto__", "constructor", "discount");
@@ -94,52 +94,52 @@ function objects(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown
 }
 
 /** Generates values that usually satisfy `schema`. Most strings are picked from `texts`. */
-export function fromSchema(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
+export function valuesForSchema(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
   const alternatives = schema.oneOf ?? (schema.allOf as Schema[] | undefined)?.[0]?.anyOf;
   if (Array.isArray(alternatives)) {
-    return fc.oneof(...(alternatives as Schema[]).map((one) => fromSchema(one, texts)));
+    return fc.oneof(...(alternatives as Schema[]).map((one) => valuesForSchema(one, texts)));
   }
   if (Array.isArray(schema.type))
-    return fc.oneof(...schema.type.map((type) => fromSchema({ ...schema, type }, texts)));
+    return fc.oneof(...schema.type.map((type) => valuesForSchema({ ...schema, type }, texts)));
   switch (schema.type) {
     case "null":
       return fc.constant(null);
     case "boolean":
       return fc.boolean();
     case "integer":
-      return integers(schema);
+      return integersForSchema(schema);
     case "string":
-      return strings(schema, texts);
+      return stringsForSchema(schema, texts);
     case "array": {
-      const items = fromSchema(schema.items as Schema, texts);
+      const items = valuesForSchema(schema.items as Schema, texts);
       const few = fc.array(items, { minLength: numberOrDefault(schema, "minItems", 0), maxLength: 4 });
       const most = numberOrDefault(schema, "maxItems", 4);
       const many = items.map((item) => new Array<unknown>(most <= 100 ? most + 1 : 200).fill(item));
       return mostly(few, 30, many);
     }
     case "object":
-      return objects(schema, texts);
+      return objectsForSchema(schema, texts);
     default:
       return anyJsonValue;
   }
 }
 
 /** A function that introduces one error into a JSON text, at the offset `at` if it needs a position. */
-type Damage = (text: string, at: number) => string | Buffer;
+type JsonCorruption = (text: string, at: number) => string | Buffer;
 
-const inPlaceOfANumber =
-  (other: string): Damage =>
+const replaceFirstNumber =
+  (other: string): JsonCorruption =>
   (text) =>
     text.replace(/-?\d+(\.\d+)?/, other);
 
-const withBytes =
-  (...bytes: readonly number[]): Damage =>
+const insertBytes =
+  (...bytes: readonly number[]): JsonCorruption =>
   (text, at) => {
     const whole = Buffer.from(text);
     return Buffer.concat([whole.subarray(0, at), Uint8Array.from(bytes), whole.subarray(at)]);
   };
 
-const damages: readonly Damage[] = [
+const jsonCorruptions: readonly JsonCorruption[] = [
   (text, at) => text.slice(0, at),
   (text, at) => `${text.slice(0, at)}${text.slice(at + 1)}`,
   (text, at) => `${text.slice(0, at)}\0${text.slice(at)}`,
@@ -151,26 +151,28 @@ const damages: readonly Damage[] = [
   (text) => text.replace(/}$/, ",}"),
   (text) => text.replaceAll('"', "'"),
   (text) => text.replaceAll(",", ",\n\t "),
-  ...["1e999", "-1e999", "NaN", "Infinity", "1.0", "1e0", "-0", "0x1", "01"].map(inPlaceOfANumber),
-  ...["9".repeat(400), "0.30000000000000000000000000000004"].map(inPlaceOfANumber),
+  ...["1e999", "-1e999", "NaN", "Infinity", "1.0", "1e0", "-0", "0x1", "01"].map(replaceFirstNumber),
+  ...["9".repeat(400), "0.30000000000000000000000000000004"].map(replaceFirstNumber),
   (text) => `${"[".repeat(3_000)}${text}${"]".repeat(3_000)}`,
   (text) => `${'{"lines":'.repeat(2_000)}${text}${"}".repeat(2_000)}`,
   (text) => "[".repeat(10_000 + text.length),
   // Invalid UTF-8: half a surrogate pair, an overlong slash, invalid first bytes, a continuation byte.
-  withBytes(0xed, 0xa0, 0x80),
-  withBytes(0xc0, 0xaf),
-  withBytes(0xff),
-  withBytes(0x80),
-  withBytes(0xf5, 0x80, 0x80, 0x80),
+  insertBytes(0xed, 0xa0, 0x80),
+  insertBytes(0xc0, 0xaf),
+  insertBytes(0xff),
+  insertBytes(0x80),
+  insertBytes(0xf5, 0x80, 0x80, 0x80),
 ];
 
 /** Serialises generated values as JSON, and corrupts one in five of the texts. */
 export function jsonBytes(values: fc.Arbitrary<unknown>): fc.Arbitrary<Buffer> {
   const text = values.map((value) => JSON.stringify(value) ?? "");
-  const damaged = fc.tuple(text, fc.constantFrom(...damages), fc.nat(200)).map(([whole, damage, place]) => {
-    const changed = damage(whole, place % (whole.length + 1));
-    return typeof changed === "string" ? Buffer.from(changed) : changed;
-  });
+  const damaged = fc
+    .tuple(text, fc.constantFrom(...jsonCorruptions), fc.nat(200))
+    .map(([whole, damage, place]) => {
+      const changed = damage(whole, place % (whole.length + 1));
+      return typeof changed === "string" ? Buffer.from(changed) : changed;
+    });
   return mostly(
     text.map((whole) => Buffer.from(whole)),
     4,

@@ -21,35 +21,35 @@ import {
   type WalWrite,
   WriteAheadLog,
 } from "../../src/replication/wal/write-ahead-log.ts";
-import { caseTarget, type Target } from "./target.ts";
+import { defineCaseTarget, type Target } from "./target.ts";
 
-const dir = "/wal";
+const walDirectory = "/wal";
 const segmentBytes = 2_048;
 const sectorBytes = 512;
 const identity = { cluster: "fuzzed", replica: replicaId(2) };
-type Image = ReadonlyMap<string, Uint8Array>;
+type DiskImage = ReadonlyMap<string, Uint8Array>;
 
 /**
  * The expected content of the log after a write: each entry's term and payload by index, the last index, and the vote.
  */
-interface State {
+interface ExpectedLogState {
   readonly entries: ReadonlyMap<number, string>;
   readonly last: number;
   readonly vote: string;
 }
 
-interface Disk {
-  readonly image: Image;
+interface SampleDisk {
+  readonly image: DiskImage;
   /** The files as they were a few writes earlier, used to simulate writes that never reached the disk. */
-  readonly stale: Image;
-  readonly states: readonly State[];
+  readonly stale: DiskImage;
+  readonly states: readonly ExpectedLogState[];
 }
 
-const voteOf = ({ hardState }: Pick<RecoveredLog, "hardState">): string =>
+const formatVote = ({ hardState }: Pick<RecoveredLog, "hardState">): string =>
   `${hardState.term}/${hardState.votedFor ?? 0}`;
 
-async function open(files: CrashFiles): ReturnType<typeof WriteAheadLog.open> {
-  return await WriteAheadLog.open(new LogDirectory(dir, files), identity, {
+async function openWal(files: CrashFiles): ReturnType<typeof WriteAheadLog.open> {
+  return await WriteAheadLog.open(new LogDirectory(walDirectory, files), identity, {
     segmentBytes,
     tailBytes: 4_000,
     onFatal: (error) => {
@@ -58,10 +58,10 @@ async function open(files: CrashFiles): ReturnType<typeof WriteAheadLog.open> {
   });
 }
 
-const written = (wal: WriteAheadLog, write: WalWrite): Promise<void> =>
+const writeDurably = (wal: WriteAheadLog, write: WalWrite): Promise<void> =>
   new Promise((resolve) => wal.write(write, resolve));
 
-function after(state: State, write: WalWrite, vote: string): State {
+function stateAfterWrite(state: ExpectedLogState, write: WalWrite, vote: string): ExpectedLogState {
   const first = write.entries[0]?.index ?? state.last + 1;
   const entries = new Map([...state.entries].filter(([index]) => index < first));
   for (const { index, term: ofTerm, payload } of write.entries)
@@ -73,7 +73,7 @@ function after(state: State, write: WalWrite, vote: string): State {
  * Builds the `i`-th write of a sample log: three entries, sometimes with a vote, and sometimes replacing earlier
  * entries.
  */
-function writeOf(i: number, last: number): WalWrite {
+function buildSampleWrite(i: number, last: number): WalWrite {
   const from = i % 6 === 5 ? Math.max(1, last - 3) : last + 1;
   const ofTerm = term(1 + Math.floor(i / 4));
   const entries = [0, 1, 2].map((k) => ({
@@ -85,19 +85,21 @@ function writeOf(i: number, last: number): WalWrite {
   return { hardState: { term: ofTerm, votedFor: i % 4 === 0 ? replicaId(1 + (i % 3)) : undefined }, entries };
 }
 
-async function makeDisk(writes: number, compacted: boolean): Promise<Disk> {
+async function buildSampleDisk(writes: number, compacted: boolean): Promise<SampleDisk> {
   const files = new CrashFiles(seededRandom(writes));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
-  const { wal } = await open(files);
-  const states: State[] = [{ entries: new Map(), last: 0, vote: "0/0" }];
-  let stale: Image = files.image();
+  await WriteAheadLog.format(new LogDirectory(walDirectory, files), identity, { segmentBytes });
+  const { wal } = await openWal(files);
+  const states: ExpectedLogState[] = [{ entries: new Map(), last: 0, vote: "0/0" }];
+  let stale: DiskImage = files.image();
   for (let i = 0; i < writes; i++) {
-    const before = states.at(-1) as State;
-    const write = writeOf(i, before.last);
-    await written(wal, write);
+    const before = states.at(-1) as ExpectedLogState;
+    const write = buildSampleWrite(i, before.last);
+    await writeDurably(wal, write);
     const { hardState } = write;
-    if (hardState !== undefined) await writeVote(new LogDirectory(dir, files), hardState);
-    states.push(after(before, write, hardState === undefined ? before.vote : voteOf({ hardState })));
+    if (hardState !== undefined) await writeVote(new LogDirectory(walDirectory, files), hardState);
+    states.push(
+      stateAfterWrite(before, write, hardState === undefined ? before.vote : formatVote({ hardState })),
+    );
     if (i === writes - 3) stale = files.image();
     if (compacted && i === writes - 5) await wal.compact(logIndex(before.last - 4));
   }
@@ -105,30 +107,44 @@ async function makeDisk(writes: number, compacted: boolean): Promise<Disk> {
   return { image: files.image(), stale, states };
 }
 
-const damages = ["flip", "set", "zero", "truncate", "swap", "misdirect", "stale", "gone", "copy"] as const;
+const damageKinds = [
+  "flip",
+  "set",
+  "zero",
+  "truncate",
+  "swap",
+  "misdirect",
+  "stale",
+  "gone",
+  "copy",
+] as const;
 /** The kinds of damage that must be detected. After any other kind, the log may seem to end cleanly. */
-const noticed: readonly string[] = ["flip", "set"];
+const detectableDamageKinds: readonly string[] = ["flip", "set"];
 
 interface Damage {
-  readonly kind: (typeof damages)[number];
+  readonly kind: (typeof damageKinds)[number];
   readonly file: number;
   readonly at: number;
   readonly value: number;
 }
 
-const damage: fc.Arbitrary<Damage> = fc.record({
-  kind: fc.oneof({ weight: 2, arbitrary: fc.constantFrom(...damages) }, fc.constantFrom("flip", "set")),
+const randomDamage: fc.Arbitrary<Damage> = fc.record({
+  kind: fc.oneof({ weight: 2, arbitrary: fc.constantFrom(...damageKinds) }, fc.constantFrom("flip", "set")),
   file: fc.nat(30),
   at: fc.nat(0xffff),
   value: fc.nat(255),
 });
 
-function sector(bytes: Uint8Array, number: number): Uint8Array {
+function sectorAt(bytes: Uint8Array, number: number): Uint8Array {
   const from = (number % Math.max(1, Math.ceil(bytes.length / sectorBytes))) * sectorBytes;
   return bytes.subarray(from, from + sectorBytes);
 }
 
-function harm(image: Map<string, Uint8Array>, stale: Image, { kind, file, at, value }: Damage): void {
+function applyDamage(
+  image: Map<string, Uint8Array>,
+  stale: DiskImage,
+  { kind, file, at, value }: Damage,
+): void {
   const names = [...image.keys()];
   const name = names[file % names.length] ?? "";
   const bytes = image.get(name) ?? new Uint8Array(0);
@@ -138,14 +154,14 @@ function harm(image: Map<string, Uint8Array>, stale: Image, { kind, file, at, va
   const place = value % 8 === 0 ? at % Math.max(1, bytes.length) : at % used;
   if (kind === "flip") bytes[place] = (bytes[place] ?? 0) ^ (1 << (value & 7));
   else if (kind === "set") bytes.fill(value, place, place + (value % 16));
-  else if (kind === "zero") sector(bytes, at).fill(0);
+  else if (kind === "zero") sectorAt(bytes, at).fill(0);
   else if (kind === "truncate") image.set(name, bytes.slice(0, place));
   else if (kind === "gone") image.delete(name);
   else if (kind === "stale") image.set(name, stale.get(name)?.slice() ?? new Uint8Array(0));
   else if (kind === "copy") image.set(name, other.slice());
   else {
-    const here = sector(bytes, at);
-    const there = sector(kind === "swap" ? bytes : other, value);
+    const here = sectorAt(bytes, at);
+    const there = sectorAt(kind === "swap" ? bytes : other, value);
     const kept = here.slice();
     here.set(there.subarray(0, here.length));
     if (kind === "swap") there.set(kept.subarray(0, there.length));
@@ -153,7 +169,7 @@ function harm(image: Map<string, Uint8Array>, stale: Image, { kind, file, at, va
 }
 
 /** Returns the result of `read`, or `undefined` if it throws one of the expected errors that report damage. */
-async function unlessRefused<T>(read: () => Promise<T>): Promise<T | undefined> {
+async function unlessDamageReported<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {
     return await read();
   } catch (error) {
@@ -164,7 +180,7 @@ async function unlessRefused<T>(read: () => Promise<T>): Promise<T | undefined> 
 }
 
 /** Reads all entries of the log from disk, as "term/payload" texts keyed by index. */
-async function entriesIn(
+async function readAllEntries(
   wal: WriteAheadLog,
   { firstIndex, lastIndex }: RecoveredLog,
 ): Promise<Map<number, string>> {
@@ -178,53 +194,65 @@ async function entriesIn(
   return entries;
 }
 
-const isOf = (entries: ReadonlyMap<number, string>, recovered: RecoveredLog, state: State): boolean =>
+const matchesLogState = (
+  entries: ReadonlyMap<number, string>,
+  recovered: RecoveredLog,
+  state: ExpectedLogState,
+): boolean =>
   state.last === recovered.lastIndex &&
   [...entries].every(([index, entry]) => state.entries.get(index) === entry);
 
-async function survive(disk: Disk, given: readonly Damage[]): Promise<boolean> {
+async function checkDamagedLog(disk: SampleDisk, given: readonly Damage[]): Promise<boolean> {
   const files = new CrashFiles(seededRandom(1));
   const image = new Map([...disk.image].map(([name, bytes]) => [name, bytes.slice()]));
-  for (const each of given) harm(image, disk.stale, each);
+  for (const each of given) applyDamage(image, disk.stale, each);
   files.restore(image);
-  await unlessRefused(() => readVote(new LogDirectory(dir, files)));
+  await unlessDamageReported(() => readVote(new LogDirectory(walDirectory, files)));
   const asFound = files.image();
-  const opened = await unlessRefused(() => open(files));
+  const opened = await unlessDamageReported(() => openWal(files));
   if (opened === undefined) {
     assert.deepEqual(files.image(), asFound, "a damaged log must be left unchanged");
-    await unlessRefused(() => nextIncarnation(new LogDirectory(dir, files)));
+    await unlessDamageReported(() => nextIncarnation(new LogDirectory(walDirectory, files)));
     return false;
   }
   const { wal, recovered } = opened;
-  const entries = await entriesIn(wal, recovered);
-  const state = disk.states.findLast((one) => isOf(entries, recovered, one));
+  const entries = await readAllEntries(wal, recovered);
+  const state = disk.states.findLast((one) => matchesLogState(entries, recovered, one));
   assert.ok(
     state !== undefined,
-    `no state of the log ends with ${recovered.lastIndex} in ${voteOf(recovered)}`,
+    `no state of the log ends with ${recovered.lastIndex} in ${formatVote(recovered)}`,
   );
-  const told = recovered.cut !== undefined || given.some(({ kind }) => !noticed.includes(kind));
+  const told = recovered.cut !== undefined || given.some(({ kind }) => !detectableDamageKinds.includes(kind));
   assert.ok(told || state === disk.states.at(-1), "lost writes must be reported");
-  await goOn(files, wal, recovered);
-  await unlessRefused(() => nextIncarnation(new LogDirectory(dir, files)));
+  await checkLogStillWritable(files, wal, recovered);
+  await unlessDamageReported(() => nextIncarnation(new LogDirectory(walDirectory, files)));
   return true;
 }
 
 /** Checks that a recovered log is still usable: a newly appended entry must survive reopening it. */
-async function goOn(files: CrashFiles, wal: WriteAheadLog, { lastIndex }: RecoveredLog): Promise<void> {
+async function checkLogStillWritable(
+  files: CrashFiles,
+  wal: WriteAheadLog,
+  { lastIndex }: RecoveredLog,
+): Promise<void> {
   const index = logIndex(lastIndex + 1);
-  await written(wal, {
+  await writeDurably(wal, {
     entries: [{ index, term: term(99), kind: "command", payload: new Uint8Array(40).fill(7) }],
   });
   await wal.close();
-  const again = await open(files);
+  const again = await openWal(files);
   assert.equal(again.recovered.lastIndex, index);
   await again.wal.close();
 }
 
 export async function diskTarget(): Promise<Target> {
-  const disks = [await makeDisk(9, false), await makeDisk(24, false), await makeDisk(24, true)];
-  const given = fc.tuple(fc.nat(disks.length - 1), fc.array(damage, { minLength: 1, maxLength: 4 }));
-  return caseTarget("log/disks", "disks", 4_000, given, ([which, damages]) => {
-    return survive(disks[which] as Disk, damages);
+  const disks = [
+    await buildSampleDisk(9, false),
+    await buildSampleDisk(24, false),
+    await buildSampleDisk(24, true),
+  ];
+  const given = fc.tuple(fc.nat(disks.length - 1), fc.array(randomDamage, { minLength: 1, maxLength: 4 }));
+  return defineCaseTarget("log/disks", "disks", 4_000, given, ([which, damages]) => {
+    return checkDamagedLog(disks[which] as SampleDisk, damages);
   });
 }

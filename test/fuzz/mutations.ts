@@ -10,20 +10,30 @@ export function mostly<T>(usual: fc.Arbitrary<T>, weight: number, odd: fc.Arbitr
 }
 
 /** Splits a text at white space. */
-export const words = (text: string): readonly string[] => text.trim().split(/\s+/);
+export const splitWords = (text: string): readonly string[] => text.trim().split(/\s+/);
 
 interface Mutation {
-  readonly kind: (typeof kinds)[number];
+  readonly kind: (typeof mutationKinds)[number];
   /** The byte offset of the mutation, taken modulo the input's length. */
   readonly at: number;
   readonly size: number;
   readonly value: number;
 }
 
-const kinds = ["flip", "set", "insert", "remove", "repeat", "truncate", "number", "splice", "zero"] as const;
+const mutationKinds = [
+  "flip",
+  "set",
+  "insert",
+  "remove",
+  "repeat",
+  "truncate",
+  "number",
+  "splice",
+  "zero",
+] as const;
 
-const mutation: fc.Arbitrary<Mutation> = fc.record({
-  kind: fc.constantFrom(...kinds),
+const randomMutation: fc.Arbitrary<Mutation> = fc.record({
+  kind: fc.constantFrom(...mutationKinds),
   at: fc.nat(0xff_ffff),
   size: mostly(fc.nat(8), 3, fc.nat(600)),
   value: fc.nat(255),
@@ -33,7 +43,7 @@ const mutation: fc.Arbitrary<Mutation> = fc.record({
  * Encoded boundary values to insert: varints of every length, including the maximum and overlong ones, and 32-bit
  * numbers.
  */
-const numbers: readonly Uint8Array[] = [
+const boundaryNumberEncodings: readonly Uint8Array[] = [
   ...["00", "01", "7f", "8001", "ff7f", "ffff03", "ffffffff07", "8080808010", "ffffffffffffff0f"],
   ...["feffffffffffff0f", "ffffffffffffff7f", "ffffffffffffffffff01", "8000"],
   ...["00000080", "ffffffff", "ffffff7f", "00000001", "01000001"],
@@ -65,7 +75,7 @@ function mutate(bytes: Uint8Array, { kind, at, size, value }: Mutation, other: U
     case "truncate":
       return bytes.subarray(0, place);
     case "number": {
-      const written = numbers[value % numbers.length] as Uint8Array;
+      const written = boundaryNumberEncodings[value % boundaryNumberEncodings.length] as Uint8Array;
       return spliceBytes(bytes, place, size % 5, written);
     }
     case "splice":
@@ -76,23 +86,23 @@ function mutate(bytes: Uint8Array, { kind, at, size, value }: Mutation, other: U
 }
 
 /** Generates a member of the corpus with up to five mutations, or occasionally entirely random bytes. */
-export function mutated(corpus: readonly Uint8Array[]): fc.Arbitrary<Uint8Array> {
+export function mutationsOfCorpus(corpus: readonly Uint8Array[]): fc.Arbitrary<Uint8Array> {
   const one = fc.constantFrom(...corpus);
   const changed = fc
-    .tuple(one, one, fc.array(mutation, { maxLength: 5 }))
+    .tuple(one, one, fc.array(randomMutation, { maxLength: 5 }))
     .map(([bytes, other, mutations]) => mutations.reduce((so, each) => mutate(so, each, other), bytes));
   return mostly(changed, 20, fc.uint8Array({ maxLength: 200 }));
 }
 
 /** Generates the positions at which to split sent data into packets, in thousandths of its length. */
-export const cuts: fc.Arbitrary<readonly number[]> = mostly<readonly number[]>(
+export const splitPositions: fc.Arbitrary<readonly number[]> = mostly<readonly number[]>(
   fc.constant([]),
   3,
   fc.array(fc.nat(999), { maxLength: 6 }),
 );
 
 /** Splits `bytes` at the given positions, which are in thousandths of its length. */
-export function cutUp(bytes: Uint8Array, at: readonly number[]): Uint8Array[] {
+export function splitBytes(bytes: Uint8Array, at: readonly number[]): Uint8Array[] {
   const places = at.map((share) => Math.floor((bytes.length * share) / 1_000)).sort((a, b) => a - b);
   const bounds = [0, ...places, bytes.length];
   const pieces = places.concat(bytes.length).map((end, i) => bytes.subarray(bounds[i], end));

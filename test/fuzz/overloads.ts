@@ -18,12 +18,12 @@ export interface Overload {
  * How many slow sockets stay open at once. This is below the usual limit of open files, and the front-end's connection
  * limit.
  */
-const slowSockets = 15_000;
-const body = '{"name":"Anvil","quantity":1}';
-const host = "Host: fuzz\r\nContent-Type: application/json\r\n";
+const slowSocketCount = 15_000;
+const orderBody = '{"name":"Anvil","quantity":1}';
+const commonHeaders = "Host: fuzz\r\nContent-Type: application/json\r\n";
 
 /** Opens a connection, and calls `greet` once it is established. Resolves when it has closed, for whatever reason. */
-function dial(port: number, open: Set<Socket>, greet: (socket: Socket) => void): Promise<void> {
+function openConnection(port: number, open: Set<Socket>, greet: (socket: Socket) => void): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect(port, "127.0.0.1");
     open.add(socket);
@@ -75,9 +75,9 @@ function slowClientOverload(name: string, says: string): Overload {
       try {
         while (!signal.aborted) {
           // Open the sockets gradually, because opening all at once is a different load pattern.
-          for (let i = 0; i < 100 && open.size < slowSockets; i++) {
+          for (let i = 0; i < 100 && open.size < slowSocketCount; i++) {
             count();
-            void dial(port, open, greet);
+            void openConnection(port, open, greet);
           }
           await sleep(50);
         }
@@ -107,37 +107,44 @@ function oneMessageOverload(
       signal.addEventListener("abort", over);
       await repeatAtRate(lanes, perSecond, signal, async () => {
         count();
-        await dial(port, open, (socket) => socket.end(bytes()));
+        await openConnection(port, open, (socket) => socket.end(bytes()));
       });
     },
   };
 }
 
-let keys = 0;
+let nextKeyNumber = 0;
 
 function keyedOrderRequests(key: (number: number) => string): string {
   const one = (): string =>
-    `POST /orders HTTP/1.1\r\n${host}Idempotency-Key: ${key(keys++)}\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+    `POST /orders HTTP/1.1\r\n${commonHeaders}Idempotency-Key: ${key(nextKeyNumber++)}\r\nContent-Length: ${orderBody.length}\r\n\r\n${orderBody}`;
   return Array.from({ length: 20 }, one).join("");
 }
 
 const mebibyte = 1024 * 1024;
 const manyHeaders = Array.from({ length: 4_000 }, (_, i) => `X-${i}: bomb\r\n`).join("");
-const spaces = " ".repeat(4 * mebibyte + 1);
+const oversizedBody = " ".repeat(4 * mebibyte + 1);
 const deeplyNestedJson = `${"[".repeat(2 * mebibyte)}${"]".repeat(2 * mebibyte - 1)}`;
-const post = (length: number): string => `POST /orders HTTP/1.1\r\n${host}Content-Length: ${length}\r\n\r\n`;
+const orderRequestHead = (length: number): string =>
+  `POST /orders HTTP/1.1\r\n${commonHeaders}Content-Length: ${length}\r\n\r\n`;
 
 export const overloads: readonly Overload[] = [
   slowClientOverload("silent sockets", ""),
   slowClientOverload("slow sockets", "GET /wares HTTP/1.1\r\nX: "),
   oneMessageOverload("header bombs", "connections", 8, 100, () => `GET / HTTP/1.1\r\n${manyHeaders}\r\n`),
-  oneMessageOverload("body bombs", "connections", 2, 4, () => post(spaces.length) + spaces),
+  oneMessageOverload(
+    "body bombs",
+    "connections",
+    2,
+    4,
+    () => orderRequestHead(oversizedBody.length) + oversizedBody,
+  ),
   oneMessageOverload(
     "nested bodies",
     "connections",
     1,
     1,
-    () => post(deeplyNestedJson.length) + deeplyNestedJson,
+    () => orderRequestHead(deeplyNestedJson.length) + deeplyNestedJson,
   ),
   oneMessageOverload("key flood", "connections of 20 orders", 2, 20, () =>
     keyedOrderRequests((n) => `flood-${n}`),

@@ -1,12 +1,12 @@
 /** Runs all fuzz targets: first those that run inside this process, then those that need a running market. */
 import assert from "node:assert/strict";
 import { decoderTargets } from "./decoders.ts";
-import { FuzzedMarket, incarnationsOf } from "./fuzzed-market.ts";
+import { FuzzedMarket, listProcessIncarnations } from "./fuzzed-market.ts";
 import { runHttpTarget } from "./http.ts";
 import { diskTarget } from "./log-directories.ts";
 import { runOverloadTarget } from "./overload-target.ts";
-import { copyTargets } from "./state-copies.ts";
-import { type Budget, messageOf, type Result, type Target } from "./target.ts";
+import { stateCopyTargets } from "./state-copies.ts";
+import { type FuzzBudget, type FuzzResult, formatErrorWithStack, type Target } from "./target.ts";
 import { textTargets } from "./text-parsers.ts";
 import { runWireTarget } from "./wire-ports.ts";
 
@@ -25,7 +25,7 @@ export interface Plan {
   readonly skip?: readonly string[];
 }
 
-export interface Report extends Result {
+export interface TargetReport extends FuzzResult {
   readonly target: string;
   readonly unit: string;
   readonly seconds: number;
@@ -37,13 +37,13 @@ async function allTargets(fuzzed: () => Promise<FuzzedMarket>): Promise<Target[]
     name: string,
     count: number,
     timeShare: number,
-    run: (fuzzed: FuzzedMarket, budget: Budget) => Promise<Result>,
+    run: (fuzzed: FuzzedMarket, budget: FuzzBudget) => Promise<FuzzResult>,
   ): Target => {
-    const watched = async (budget: Budget): Promise<Result> => {
+    const watched = async (budget: FuzzBudget): Promise<FuzzResult> => {
       const market = await fuzzed();
-      const incarnations = await incarnationsOf(market);
+      const incarnations = await listProcessIncarnations(market);
       const result = await run(market, budget);
-      assert.deepEqual(await incarnationsOf(market), incarnations, "no process has died");
+      assert.deepEqual(await listProcessIncarnations(market), incarnations, "no process has died");
       return result;
     };
     return { name, unit: "requests", count, timeShare, run: watched };
@@ -52,24 +52,24 @@ async function allTargets(fuzzed: () => Promise<FuzzedMarket>): Promise<Target[]
     ...decoderTargets(),
     ...textTargets(),
     await diskTarget(),
-    ...(await copyTargets()),
+    ...(await stateCopyTargets()),
     onMarket("http", 150_000, 0.45, runHttpTarget),
     { ...onMarket("wire", 60_000, 0.05, runWireTarget), unit: "frames" },
     onMarket("crowding", 1, 0.2, runOverloadTarget),
   ];
 }
 
-async function attempt({ name, unit, run }: Target, budget: Budget): Promise<Report> {
+async function runTarget({ name, unit, run }: Target, budget: FuzzBudget): Promise<TargetReport> {
   const started = performance.now();
-  const result = await run(budget).catch((error: unknown): Result => {
+  const result = await run(budget).catch((error: unknown): FuzzResult => {
     const replay = `npm run fuzz -- --only ${name} --seed ${budget.seed} --count ${budget.count}`;
-    return { count: 1, figures: {}, failures: [{ what: messageOf(error), replay }] };
+    return { count: 1, figures: {}, failures: [{ what: formatErrorWithStack(error), replay }] };
   });
   return { target: name, unit, seconds: (performance.now() - started) / 1_000, ...result };
 }
 
 /** Returns the number of cases in a full fuzzing run, not counting requests that only measure latency. */
-export async function fullCount(): Promise<number> {
+export async function countCasesInFullRun(): Promise<number> {
   const targets = await allTargets(() => Promise.reject(new Error("not to be run")));
   return targets.reduce((sum, { count }) => sum + count, 0);
 }
@@ -78,7 +78,7 @@ export async function fullCount(): Promise<number> {
  * Runs the planned fuzz targets, and calls `tell` with each one's report as it finishes. Rejects immediately if `only`
  * names no target.
  */
-export async function runPlan(plan: Plan, tell: (report: Report) => void): Promise<Report[]> {
+export async function runFuzzPlan(plan: Plan, tell: (report: TargetReport) => void): Promise<TargetReport[]> {
   const { seed, share, ms, only, path, skip = [] } = plan;
   let fuzzed: Promise<FuzzedMarket> | undefined;
   const all = await allTargets(() => {
@@ -89,7 +89,7 @@ export async function runPlan(plan: Plan, tell: (report: Report) => void): Promi
   if (chosen.length === 0)
     throw new Error(`no target ${only}; there are ${all.map(({ name }) => name).join(", ")}`);
   const timeShares = chosen.reduce((sum, { timeShare }) => sum + timeShare, 0);
-  const reports: Report[] = [];
+  const reports: TargetReport[] = [];
   try {
     for (const target of chosen) {
       // Give the overload target a fresh market: its orders must succeed, and earlier fuzzed requests may have put its
@@ -100,7 +100,7 @@ export async function runPlan(plan: Plan, tell: (report: Report) => void): Promi
       }
       const count = Math.max(1, Math.ceil(target.count * share));
       const budget = { seed, count, ms: (ms * target.timeShare) / timeShares };
-      const report = await attempt(target, path === undefined ? budget : { ...budget, path });
+      const report = await runTarget(target, path === undefined ? budget : { ...budget, path });
       reports.push(report);
       tell(report);
     }
@@ -112,7 +112,15 @@ export async function runPlan(plan: Plan, tell: (report: Report) => void): Promi
 
 const formatCount = (count: number): string => count.toLocaleString("en-US");
 
-export function formatReport({ target, unit, count, seconds, figures, failures, late = [] }: Report): string {
+export function formatReport({
+  target,
+  unit,
+  count,
+  seconds,
+  figures,
+  failures,
+  late = [],
+}: TargetReport): string {
   const time = seconds.toFixed(1).padStart(7);
   return [
     `${target.padEnd(26)} ${formatCount(count).padStart(11)} ${unit.padEnd(9)} ${time} s`,
@@ -126,8 +134,8 @@ export function formatReport({ target, unit, count, seconds, figures, failures, 
 }
 
 /** Formats the summary of all reports. */
-export function formatTotals(reports: readonly Report[]): string {
-  const sum = (of: (report: Report) => number, some = reports): number =>
+export function formatTotals(reports: readonly TargetReport[]): string {
+  const sum = (of: (report: TargetReport) => number, some = reports): number =>
     some.reduce((total, report) => total + of(report), 0);
   const counts = [...Map.groupBy(reports, ({ unit }) => unit)].map(
     ([unit, some]) => `${formatCount(sum(({ count }) => count, some))} ${unit}`,

@@ -9,18 +9,18 @@ export interface Reply {
   readonly closes: boolean;
 }
 
-const headEnd = Buffer.from("\r\n\r\n");
-const statusLine = /^HTTP\/1\.1 (\d{3}) [\x20-\x7e]*$/;
-const headerLine = /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+): ([\x20-\x7e]*)$/;
+const endOfHeaders = Buffer.from("\r\n\r\n");
+const statusLinePattern = /^HTTP\/1\.1 (\d{3}) [\x20-\x7e]*$/;
+const headerLinePattern = /^([!#$%&'*+\-.^_`|~0-9A-Za-z]+): ([\x20-\x7e]*)$/;
 
-function readHead(text: string): { status: number; headers: Map<string, string> } {
+function parseReplyHead(text: string): { status: number; headers: Map<string, string> } {
   const [first = "", ...lines] = text.split("\r\n");
-  const status = statusLine.exec(first)?.[1];
+  const status = statusLinePattern.exec(first)?.[1];
   assert.ok(status !== undefined, `no status line: ${JSON.stringify(first.slice(0, 200))}`);
   const headers = new Map<string, string>();
   for (const line of lines) {
     const [, name = "", value = ""] =
-      headerLine.exec(line) ?? assert.fail(`no header: ${JSON.stringify(line)}`);
+      headerLinePattern.exec(line) ?? assert.fail(`no header: ${JSON.stringify(line)}`);
     assert.ok(!headers.has(name.toLowerCase()), `${name} came twice`);
     headers.set(name.toLowerCase(), value);
   }
@@ -31,17 +31,17 @@ function readHead(text: string): { status: number; headers: Map<string, string> 
  * Parses the bytes received on a connection into the replies to these requests, in order. A reply to HEAD has no body,
  * unless the server did not recognize the method. "100 Continue" replies are skipped.
  */
-export function readReplies(
+export function parseHttpReplies(
   bytes: Buffer,
   requests: readonly { readonly method: string; readonly framed: boolean }[],
 ): Reply[] {
   const replies: Reply[] = [];
   let at = 0;
   while (at < bytes.length) {
-    const end = bytes.indexOf(headEnd, at);
+    const end = bytes.indexOf(endOfHeaders, at);
     assert.ok(end !== -1, `half a reply: ${JSON.stringify(bytes.subarray(at, at + 200).toString("latin1"))}`);
-    const { status, headers } = readHead(bytes.subarray(at, end).toString("latin1"));
-    at = end + headEnd.length;
+    const { status, headers } = parseReplyHead(bytes.subarray(at, end).toString("latin1"));
+    at = end + endOfHeaders.length;
     if (status === 100) continue;
     const length = Number(headers.get("content-length"));
     assert.ok(Number.isSafeInteger(length), `a reply of unknown length with status ${status}`);
@@ -59,7 +59,7 @@ export function readReplies(
   return replies;
 }
 
-const statuses = new Set([
+const allowedStatuses = new Set([
   200, 400, 401, 403, 404, 405, 408, 409, 410, 413, 415, 417, 422, 429, 431, 503, 504,
 ]);
 
@@ -67,7 +67,7 @@ const statuses = new Set([
  * Asserts that a reply has an expected status, that a JSON body is valid, and that an error has the API's error format.
  */
 function checkReply({ status, headers, body }: Reply): void {
-  assert.ok(statuses.has(status), `status ${status}: ${body.toString().slice(0, 300)}`);
+  assert.ok(allowedStatuses.has(status), `status ${status}: ${body.toString().slice(0, 300)}`);
   const type = headers.get("content-type") ?? "";
   if (status === 200 && !type.startsWith("application/json")) {
     assert.match(type, /^text\/(plain|html);/);

@@ -6,23 +6,23 @@
 import fc from "fast-check";
 import { anyCharacter } from "../../src/lib/characters.test-support.ts";
 import {
-  brokenLines,
   brokenPaths,
+  contentTypeHeaders,
+  idempotencyKeyHeaders,
   itemNames,
-  keyLines,
+  malformedHeaders,
+  miscellaneousHeaders,
   oddPaths,
-  otherLines,
-  queries,
-  segments,
-  typeLines,
+  pathSegments,
+  queryStrings,
 } from "./http-heads.ts";
-import { fromSchema, jsonBytes } from "./json.ts";
-import { cuts, mostly, words } from "./mutations.ts";
+import { jsonBytes, valuesForSchema } from "./json.ts";
+import { mostly, splitPositions, splitWords } from "./mutations.ts";
 
 type Schema = Readonly<Record<string, unknown>>;
 
 /** One operation of the API, from its OpenAPI document. */
-export interface Call {
+export interface ApiOperation {
   readonly method: string;
   readonly path: string;
   readonly query: readonly string[];
@@ -77,7 +77,7 @@ function resolveReferences(schema: unknown, { components }: OpenApiDocument): un
  * Lists the operations in the OpenAPI document. Two are left out: adding a webhook, which would make the market connect
  * to a generated URL, and the live stream, which never ends.
  */
-export function readCalls(openapi: unknown): Call[] {
+export function readApiOperations(openapi: unknown): ApiOperation[] {
   const description = openapi as OpenApiDocument;
   const { paths } = description;
   return Object.entries(paths).flatMap(([path, methods]) =>
@@ -95,9 +95,9 @@ export function readCalls(openapi: unknown): Call[] {
   );
 }
 
-const oddMethods = words("HEAD PUT PATCH DELETE OPTIONS TRACE PROPFIND QUERY PURGE GET POST");
+const oddMethods = splitWords("HEAD PUT PATCH DELETE OPTIONS TRACE PROPFIND QUERY PURGE GET POST");
 
-interface Parts {
+interface RequestParts {
   readonly method: string;
   readonly path: string;
   readonly version: string;
@@ -105,18 +105,18 @@ interface Parts {
   readonly body: Buffer | undefined;
 }
 
-const names = [...itemNames, "Lamp", "Rope", "Anvil", "Lamp", "Rope"];
+const weightedItemNames = [...itemNames, "Lamp", "Rope", "Anvil", "Lamp", "Rope"];
 
-function targets({ path, query }: Call): fc.Arbitrary<string> {
+function requestTargets({ path, query }: ApiOperation): fc.Arbitrary<string> {
   const filled = path.includes("{")
-    ? segments.map((segment) => path.replace(/\{\w+\}/, () => segment))
+    ? pathSegments.map((segment) => path.replace(/\{\w+\}/, () => segment))
     : fc.constant(path);
   const prefix = mostly(fc.constant(""), 5, fc.constant("/api"));
-  const whole = fc.tuple(prefix, filled, queries(query)).map((parts) => parts.join(""));
+  const whole = fc.tuple(prefix, filled, queryStrings(query)).map((parts) => parts.join(""));
   return mostly(whole, 15, fc.constantFrom(...oddPaths));
 }
 
-function plainChanges(body: Schema | undefined): Schema {
+function safeItemChangeFields(body: Schema | undefined): Schema {
   const fields = Object.entries(body?.properties ?? {});
   return Object.fromEntries(
     fields.filter(([name]) => ["priceMinor", "delta", "title", "topic", "sku"].includes(name)),
@@ -124,22 +124,32 @@ function plainChanges(body: Schema | undefined): Schema {
 }
 
 /** Generates request bodies for an API operation. An operation that takes no body occasionally gets one anyway. */
-function bodies({ method, path, body }: Call): fc.Arbitrary<Buffer | undefined> {
+function requestBodies({ method, path, body }: ApiOperation): fc.Arbitrary<Buffer | undefined> {
   // Restrict a PATCH of an item to fields that the fuzzer's stock check can follow: no renaming, no taking off sale,
   // and no absolute stock counts. text-parsers.ts fuzzes all fields.
   if (method === "PATCH" && !/^\/(holds|orders|sales)/.test(path))
-    return jsonBytes(fromSchema({ ...body, properties: plainChanges(body), required: [] }, names));
-  if (body !== undefined) return jsonBytes(fromSchema(body, names));
+    return jsonBytes(
+      valuesForSchema({ ...body, properties: safeItemChangeFields(body), required: [] }, weightedItemNames),
+    );
+  if (body !== undefined) return jsonBytes(valuesForSchema(body, weightedItemNames));
   return mostly<Buffer | undefined>(fc.constant(undefined), 20, fc.constant(Buffer.from("{}")));
 }
 
-function partsOf(call: Call): fc.Arbitrary<Parts> {
+function requestParts(call: ApiOperation): fc.Arbitrary<RequestParts> {
   const method = mostly(fc.constant(call.method), 15, fc.constantFrom(...oddMethods));
-  const lines = fc.tuple(keyLines, typeLines, otherLines).map((groups) => ["Host: fuzz", ...groups.flat()]);
-  return fc.record({ method, path: targets(call), version: fc.constant("1.1"), lines, body: bodies(call) });
+  const lines = fc
+    .tuple(idempotencyKeyHeaders, contentTypeHeaders, miscellaneousHeaders)
+    .map((groups) => ["Host: fuzz", ...groups.flat()]);
+  return fc.record({
+    method,
+    path: requestTargets(call),
+    version: fc.constant("1.1"),
+    lines,
+    body: requestBodies(call),
+  });
 }
 
-function chunked(body: Buffer, size: number): Buffer {
+function encodeChunked(body: Buffer, size: number): Buffer {
   const pieces: Buffer[] = [];
   for (let at = 0; at < body.length; at += size) {
     const piece = body.subarray(at, at + size);
@@ -148,8 +158,8 @@ function chunked(body: Buffer, size: number): Buffer {
   return Buffer.concat([...pieces, Buffer.from("0\r\n\r\n")]);
 }
 
-function bytesOf(
-  { method, path, version, lines, body }: Parts,
+function serializeRequest(
+  { method, path, version, lines, body }: RequestParts,
   framing: readonly string[],
   sent = body,
 ): Buffer {
@@ -157,7 +167,7 @@ function bytesOf(
   return Buffer.concat([Buffer.from(head, "latin1"), sent ?? Buffer.alloc(0)]);
 }
 
-function request(call: Call, parts: Parts, bytes: Buffer, framed: boolean): FuzzRequest {
+function toFuzzRequest(call: ApiOperation, parts: RequestParts, bytes: Buffer, framed: boolean): FuzzRequest {
   // With a mutated method or path, the request may reach a different route, whose documented errors are unknown.
   const routed = (parts.method === call.method || parts.method === "HEAD") && !oddPaths.includes(parts.path);
   return {
@@ -170,13 +180,19 @@ function request(call: Call, parts: Parts, bytes: Buffer, framed: boolean): Fuzz
   };
 }
 
-function framedRequest(call: Call): fc.Arbitrary<FuzzRequest> {
+function framedRequest(call: ApiOperation): fc.Arbitrary<FuzzRequest> {
   const chunk = mostly(fc.constant(0), 6, fc.constantFrom(1, 7, 1_000));
-  return fc.tuple(partsOf(call), chunk).map(([parts, size]) => {
+  return fc.tuple(requestParts(call), chunk).map(([parts, size]) => {
     const { body } = parts;
-    if (body === undefined) return request(call, parts, bytesOf(parts, []), true);
-    if (size === 0) return request(call, parts, bytesOf(parts, [`Content-Length: ${body.length}`]), true);
-    return request(call, parts, bytesOf(parts, ["Transfer-Encoding: chunked"], chunked(body, size)), true);
+    if (body === undefined) return toFuzzRequest(call, parts, serializeRequest(parts, []), true);
+    if (size === 0)
+      return toFuzzRequest(call, parts, serializeRequest(parts, [`Content-Length: ${body.length}`]), true);
+    return toFuzzRequest(
+      call,
+      parts,
+      serializeRequest(parts, ["Transfer-Encoding: chunked"], encodeChunked(body, size)),
+      true,
+    );
   });
 }
 
@@ -193,19 +209,19 @@ const wrongFramings: readonly ((body: Buffer) => readonly [readonly string[], Bu
   (body) => [["Content-Length: 99999999999999999999999"], body],
   (body) => [[`Content-Length: ${body.length}, ${body.length}`], body],
   (body) => [[`Content-Length: ${body.length}`, `Content-Length: ${body.length + 1}`], body],
-  (body) => [[`Content-Length: ${body.length}`, "Transfer-Encoding: chunked"], chunked(body, 9)],
-  (body) => [["Transfer-Encoding: chunked", "Transfer-Encoding: chunked"], chunked(body, 9)],
-  (body) => [["Transfer-Encoding: gzip, chunked"], chunked(body, 9)],
-  (body) => [["Transfer-Encoding: chunked, identity"], chunked(body, 9)],
+  (body) => [[`Content-Length: ${body.length}`, "Transfer-Encoding: chunked"], encodeChunked(body, 9)],
+  (body) => [["Transfer-Encoding: chunked", "Transfer-Encoding: chunked"], encodeChunked(body, 9)],
+  (body) => [["Transfer-Encoding: gzip, chunked"], encodeChunked(body, 9)],
+  (body) => [["Transfer-Encoding: chunked, identity"], encodeChunked(body, 9)],
   (body) => [["Transfer-Encoding: xchunked"], body],
-  (body) => [["Transfer-Encoding:\tchunked"], chunked(body, 3)],
+  (body) => [["Transfer-Encoding:\tchunked"], encodeChunked(body, 3)],
   (body) => [["Transfer-Encoding: chunked"], body],
   (body) => [
     ["Transfer-Encoding: chunked"],
     Buffer.from(`${body.length.toString(16)};ext=${"x".repeat(99)}\r\n`),
   ],
   () => [["Transfer-Encoding: chunked"], Buffer.from("ffffffffffffffff1\r\nx")],
-  (body) => [["Transfer-Encoding: chunked"], chunked(body, 9).subarray(0, -4)],
+  (body) => [["Transfer-Encoding: chunked"], encodeChunked(body, 9).subarray(0, -4)],
   (body) => [[`Content-Length: ${body.length}`], body.subarray(0, body.length >> 1)],
   () => [["Content-Length: 4194305"], Buffer.alloc(4_194_305, 0x20)],
 ];
@@ -220,13 +236,13 @@ const nonHttpInputs = [
 ];
 
 /** Generates a malformed request. It must be the last on its connection, because nothing after it could be parsed. */
-function lastRequest(call: Call): fc.Arbitrary<FuzzRequest> {
-  const parts = partsOf(call);
-  const as = (change: (parts: Parts) => Parts): fc.Arbitrary<FuzzRequest> =>
+function unframedRequest(call: ApiOperation): fc.Arbitrary<FuzzRequest> {
+  const parts = requestParts(call);
+  const as = (change: (parts: RequestParts) => RequestParts): fc.Arbitrary<FuzzRequest> =>
     parts.map((given) => {
       const changed = change(given);
       const length = changed.body === undefined ? [] : [`Content-Length: ${changed.body.length}`];
-      return request(call, changed, bytesOf(changed, length), false);
+      return toFuzzRequest(call, changed, serializeRequest(changed, length), false);
     });
   const upgrade = ["Upgrade: h2c", "Connection: Upgrade, HTTP2-Settings", "HTTP2-Settings: AAMAAABk"];
   return fc.oneof(
@@ -234,12 +250,12 @@ function lastRequest(call: Call): fc.Arbitrary<FuzzRequest> {
       weight: 4,
       arbitrary: fc.tuple(parts, fc.constantFrom(...wrongFramings)).map(([given, framing]) => {
         const [lines, sent] = framing(given.body ?? Buffer.from('{"name":"Lamp","quantity":1}'));
-        return request(call, given, bytesOf(given, lines, sent), false);
+        return toFuzzRequest(call, given, serializeRequest(given, lines, sent), false);
       }),
     },
     fc.constantFrom(...brokenPaths).chain((path) => as((given) => ({ ...given, path }))),
     fc
-      .constantFrom(...brokenLines)
+      .constantFrom(...malformedHeaders)
       .chain((lines) => as((given) => ({ ...given, lines: [...given.lines, ...lines] }))),
     fc
       .constantFrom("1.0", "0.9", "1.2", "2.0", "x")
@@ -265,17 +281,17 @@ export const closingRequest = harmlessRequest(
   true,
 );
 
-export function conversations(calls: readonly Call[]): fc.Arbitrary<Conversation> {
+export function randomConversations(calls: readonly ApiOperation[]): fc.Arbitrary<Conversation> {
   const placing = calls.filter(({ body }) => body !== undefined);
   const any = fc.constantFrom(...calls, ...placing, ...placing);
   return fc.record({
     requests: fc
       .tuple(
         fc.array(any.chain(framedRequest), { minLength: 1, maxLength: 9 }),
-        fc.option(any.chain(lastRequest), { freq: 2, nil: undefined }),
+        fc.option(any.chain(unframedRequest), { freq: 2, nil: undefined }),
       )
       .map(([framed, last]) => (last === undefined ? framed : [...framed, last])),
-    cuts,
+    cuts: splitPositions,
     halfClosed: fc.boolean(),
   });
 }

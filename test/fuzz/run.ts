@@ -11,7 +11,7 @@
  * missed. `npm run test:all` runs a short version (fuzz.test.ts).
  */
 import { parseArgs } from "node:util";
-import { formatReport, formatTotals, fullCount, runPlan } from "./plan.ts";
+import { countCasesInFullRun, formatReport, formatTotals, runFuzzPlan } from "./plan.ts";
 
 const { values } = parseArgs({
   options: {
@@ -25,8 +25,8 @@ const { values } = parseArgs({
 const { only, path, count } = values;
 if (path !== undefined && only === undefined)
   throw new Error("--path applies to a single target; add --only");
-const share = count === undefined ? 1 : Number(count) / (await fullCount());
-const reports = await runPlan(
+const share = count === undefined ? 1 : Number(count) / (await countCasesInFullRun());
+const reports = await runFuzzPlan(
   {
     seed: Number(values.seed),
     share,

@@ -17,22 +17,23 @@ import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { openMemoryStore } from "../../src/storage/store/memory-store.ts";
 import type { Store } from "../../src/storage/store/port.ts";
 import { sampleEntries } from "../../src/storage/store/sample-entries.test-support.ts";
-import { mostly, mutated } from "./mutations.ts";
-import { caseTarget, type Target, tryDecode } from "./target.ts";
+import { mostly, mutationsOfCorpus } from "./mutations.ts";
+import { defineCaseTarget, type Target, tryDecode } from "./target.ts";
 
-const entries = 12;
+const sampleEntryCount = 12;
 
-interface Original {
+interface EncodedSnapshot {
   readonly orders: Uint8Array;
   readonly cancellations: Uint8Array;
   readonly answers: Uint8Array;
   readonly state: Uint8Array;
 }
 
-async function original(): Promise<Original> {
+async function buildSampleSnapshot(): Promise<EncodedSnapshot> {
   const store = openMemoryStore();
   const rows = sampleEntries({ seed: 3, ordersPerEntry: 3 });
-  for (let i = 1; i <= entries; i++) store.append(logIndex(i), term(1), rows.next().value as RowChanges);
+  for (let i = 1; i <= sampleEntryCount; i++)
+    store.append(logIndex(i), term(1), rows.next().value as RowChanges);
   const frozen = await store.openSnapshot();
   return {
     orders: await frozen.rows("orders", 0, 1_000_000),
@@ -59,7 +60,10 @@ async function isAccepted(act: () => Promise<void>): Promise<boolean> {
  * Copies a possibly damaged snapshot into the store, and returns whether it was installed. If so, asserts that the
  * state matches its hash.
  */
-async function copyInto(store: Store, { orders, cancellations, answers, state }: Original): Promise<boolean> {
+async function copySnapshotInto(
+  store: Store,
+  { orders, cancellations, answers, state }: EncodedSnapshot,
+): Promise<boolean> {
   const copy = await store.beginCopy();
   const whole =
     (await isAccepted(() => copy.add("orders", orders))) &&
@@ -72,7 +76,7 @@ async function copyInto(store: Store, { orders, cancellations, answers, state }:
     return read;
   })?.value;
   if (market === undefined) return false;
-  if (!(await isAccepted(() => copy.install(logIndex(entries), term(1), market)))) return false;
+  if (!(await isAccepted(() => copy.install(logIndex(sampleEntryCount), term(1), market)))) return false;
   const digest = await store.digest();
   assert.ok(equalHash(digest.stored, digest.computed), "an installed state must match its hash");
   assert.ok(whole || digest.orders === 0, "a refused state must not be installed");
@@ -81,10 +85,10 @@ async function copyInto(store: Store, { orders, cancellations, answers, state }:
 
 type OpenedStore = readonly [Store, () => Promise<void>];
 
-export async function copyTargets(): Promise<Target[]> {
-  const { orders, cancellations, answers, state } = await original();
+export async function stateCopyTargets(): Promise<Target[]> {
+  const { orders, cancellations, answers, state } = await buildSampleSnapshot();
   const part = (bytes: Uint8Array): fc.Arbitrary<Uint8Array> =>
-    mostly(fc.constant(bytes), 2, mutated([bytes]));
+    mostly(fc.constant(bytes), 2, mutationsOfCorpus([bytes]));
   const copies = fc.record({
     orders: part(orders),
     cancellations: part(cancellations),
@@ -92,10 +96,10 @@ export async function copyTargets(): Promise<Target[]> {
     state: part(state),
   });
   const target = (name: string, count: number, open: () => Promise<OpenedStore>): Target =>
-    caseTarget(name, "rows", count, copies, async (damaged) => {
+    defineCaseTarget(name, "rows", count, copies, async (damaged) => {
       const [store, end] = await open();
       try {
-        return await copyInto(store, damaged);
+        return await copySnapshotInto(store, damaged);
       } finally {
         await end();
       }

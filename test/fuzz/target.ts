@@ -5,7 +5,7 @@
 import fc from "fast-check";
 import { DecodeError } from "../../src/lib/bytes.ts";
 
-export interface Failure {
+export interface FuzzFailure {
   /** Description of the failure and its input. */
   readonly what: string;
   /** The command that replays the failure; empty if only the whole run reproduces it. */
@@ -13,7 +13,7 @@ export interface Failure {
 }
 
 /** How many cases of a fuzz target to run, for how long, and with which seed. */
-export interface Budget {
+export interface FuzzBudget {
   readonly seed: number;
   readonly count: number;
   /** The time limit in milliseconds, after which no new case starts. */
@@ -22,10 +22,10 @@ export interface Budget {
   readonly path?: string;
 }
 
-export interface Result {
+export interface FuzzResult {
   readonly count: number;
   readonly figures: Readonly<Record<string, number | string>>;
-  readonly failures: readonly Failure[];
+  readonly failures: readonly FuzzFailure[];
   /**
    * Messages about exceeded time or size limits. They are kept apart from failures, because a busy machine can also
    * cause them.
@@ -41,7 +41,7 @@ export interface Target {
   readonly count: number;
   /** This target's share of a full run's time budget. If it finishes early, other targets do not get the rest. */
   readonly timeShare: number;
-  readonly run: (budget: Budget) => Promise<Result>;
+  readonly run: (budget: FuzzBudget) => Promise<FuzzResult>;
 }
 
 /**
@@ -52,7 +52,7 @@ const caseCpuMsMax = 1_000;
 /** Maximum growth of the process's peak memory during one target. */
 const memoryGrowthMiBMax = 512;
 /** The maximum number of failures reported per target, because concurrent runs usually find the same ones. */
-const failuresShown = 3;
+const reportedFailuresMax = 3;
 
 /**
  * Runs a target's cases in `lanes` concurrent fast-check runs, each with its own seed. Returns the number of cases and
@@ -60,11 +60,11 @@ const failuresShown = 3;
  */
 export async function runCases<T>(
   target: string,
-  { seed, count, ms, path }: Budget,
+  { seed, count, ms, path }: FuzzBudget,
   given: fc.Arbitrary<T>,
   run: (value: T) => Promise<void>,
   lanes = 1,
-): Promise<{ readonly count: number; readonly failures: readonly Failure[] }> {
+): Promise<{ readonly count: number; readonly failures: readonly FuzzFailure[] }> {
   const replayed = path === undefined ? {} : { path, numRuns: 1 };
   const lane = (_: unknown, number: number): Promise<fc.RunDetails<[T]>> =>
     fc.check(fc.asyncProperty(given, run), {
@@ -75,21 +75,21 @@ export async function runCases<T>(
       ...replayed,
     });
   const results = await Promise.all(Array.from({ length: path === undefined ? lanes : 1 }, lane));
-  const failures = results.flatMap((result): Failure[] => {
+  const failures = results.flatMap((result): FuzzFailure[] => {
     if (!result.failed) return [];
     const { counterexample, counterexamplePath, errorInstance, numShrinks } = result;
     const input = fc.stringify(counterexample).slice(0, 600);
-    const what = `${messageOf(errorInstance)}\n    with (shrunk ${numShrinks} times): ${input}`;
+    const what = `${formatErrorWithStack(errorInstance)}\n    with (shrunk ${numShrinks} times): ${input}`;
     const replay = `npm run fuzz -- --only ${target} --seed ${result.seed} --path ${counterexamplePath ?? "0"}`;
     return [{ what, replay }];
   });
   return {
     count: results.reduce((sum, { numRuns }) => sum + numRuns, 0),
-    failures: failures.slice(0, failuresShown),
+    failures: failures.slice(0, reportedFailuresMax),
   };
 }
 
-export function messageOf(error: unknown): string {
+export function formatErrorWithStack(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
@@ -97,14 +97,14 @@ export function messageOf(error: unknown): string {
  * Creates a fuzz target that calls `read` on each generated input. `read` returns whether it accepted the input. A case
  * fails if `read` throws or takes too long, for example because a number in the input controls a loop.
  */
-export function caseTarget<T>(
+export function defineCaseTarget<T>(
   name: string,
   unit: Target["unit"],
   count: number,
   given: fc.Arbitrary<T>,
   read: (value: T) => boolean | Promise<boolean>,
 ): Target {
-  const run = async (budget: Budget): Promise<Result> => {
+  const run = async (budget: FuzzBudget): Promise<FuzzResult> => {
     const residentMiB = (): number => process.resourceUsage().maxRSS / 1_024;
     const residentBefore = residentMiB();
     let accepted = 0;

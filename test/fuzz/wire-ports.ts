@@ -8,22 +8,22 @@ import fc from "fast-check";
 import { ByteReader } from "../../src/lib/bytes.ts";
 import { helloFrame } from "../../src/protocol/hello.ts";
 import { serviceFrames } from "../../src/protocol/service.ts";
-import { bytesOf, history, requestFrames } from "./corpus.ts";
+import { buildSampleHistory, encodeWith, requestFrames } from "./corpus.ts";
 import { readRaftFrame } from "./decoders.ts";
 import { withLengthPrefix } from "./framing.ts";
 import type { FuzzedMarket } from "./fuzzed-market.ts";
 import { sendAndReceive } from "./http.ts";
-import { cuts, cutUp, mutated } from "./mutations.ts";
-import { type Budget, type Result, runCases, tryDecode } from "./target.ts";
+import { mutationsOfCorpus, splitBytes, splitPositions } from "./mutations.ts";
+import { type FuzzBudget, type FuzzResult, runCases, tryDecode } from "./target.ts";
 
-const lanes = 8;
+const concurrentConnections = 8;
 /** The average number of frames that the fuzzer sends per connection, including the handshake. */
-const framesPerVisit = 7;
+const framesPerConnection = 7;
 
-const roles = ["order", "frontend", "catalog", "copier"] as const;
-type Role = (typeof roles)[number];
+const peerRoles = ["order", "frontend", "catalog", "copier"] as const;
+type Role = (typeof peerRoles)[number];
 
-interface Visit {
+interface FuzzedConnection {
   /** The internal port of the replica or catalog to connect to. */
   readonly port: number;
   readonly role: Role;
@@ -47,40 +47,50 @@ function isHarmless(role: Role, frame: Uint8Array): boolean {
   return kind !== submissions.kind || tryDecode(() => submissions.read(body())) === undefined;
 }
 
-function visits(ports: readonly number[]): fc.Arbitrary<Visit> {
-  const frames = fc.array(mutated(requestFrames(history())), { maxLength: 12 });
+function fuzzedConnections(ports: readonly number[]): fc.Arbitrary<FuzzedConnection> {
+  const frames = fc.array(mutationsOfCorpus(requestFrames(buildSampleHistory())), { maxLength: 12 });
   return fc.record({
     port: fc.constantFrom(...ports),
-    role: fc.constantFrom(...roles),
+    role: fc.constantFrom(...peerRoles),
     hello: fc.constantFrom("right", "right", "right", "right", "wrong", "none"),
     frames,
     framing: fc.constantFrom("frames", "frames", "frames", "bytes"),
-    cuts,
+    cuts: splitPositions,
   });
 }
 
-function bytesOfVisit({ role, hello, frames, framing }: Visit, cluster: string): Buffer {
+function encodeConnectionBytes({ role, hello, frames, framing }: FuzzedConnection, cluster: string): Buffer {
   const said = { cluster: hello === "wrong" ? "another" : cluster, role, name: "mad", id: 9, incarnation: 1 };
   const greeting = withLengthPrefix(
-    Uint8Array.of(helloFrame.kind, ...bytesOf((body) => helloFrame.write(body, said))),
+    Uint8Array.of(helloFrame.kind, ...encodeWith((body) => helloFrame.write(body, said))),
   );
   const harmless = hello === "right" ? frames.filter((frame) => isHarmless(role, frame)) : frames;
   const rest = harmless.map((frame) => (framing === "frames" ? withLengthPrefix(frame) : frame));
   return Buffer.concat(hello === "none" ? rest : [greeting, ...rest]);
 }
 
-export async function runWireTarget({ market }: FuzzedMarket, budget: Budget): Promise<Result> {
+export async function runWireTarget({ market }: FuzzedMarket, budget: FuzzBudget): Promise<FuzzResult> {
   const { processes } = await market.status();
   const ports = processes.filter(({ role }) => role !== "frontend").map(({ port }) => port);
   let count = 0;
-  const visit = async (given: Visit): Promise<void> => {
+  const visit = async (given: FuzzedConnection): Promise<void> => {
     // The server passes if it closes its side of the connection after the fuzzer has closed its own.
-    await sendAndReceive(given.port, cutUp(bytesOfVisit(given, market.cluster), given.cuts), true);
+    await sendAndReceive(
+      given.port,
+      splitBytes(encodeConnectionBytes(given, market.clusterName), given.cuts),
+      true,
+    );
     count += given.frames.length + 1;
   };
-  const visitors = { ...budget, count: budget.count / framesPerVisit };
-  const { failures } = await runCases("wire", visitors, visits(ports), visit, lanes);
-  const wrong = await market.differences("--deep");
+  const visitors = { ...budget, count: budget.count / framesPerConnection };
+  const { failures } = await runCases(
+    "wire",
+    visitors,
+    fuzzedConnections(ports),
+    visit,
+    concurrentConnections,
+  );
+  const wrong = await market.findReplicaDifferences("--deep");
   const differences = wrong === "" ? [] : [{ what: wrong, replay: "" }];
   return { count, figures: { ports: ports.length }, failures: [...failures, ...differences] };
 }

@@ -10,7 +10,7 @@ import type { ItemReference } from "../../src/market/items/item-reference.ts";
 import type { TermsChange } from "../../src/market/items/item-terms.ts";
 
 /** An item or a product. */
-export interface Goods {
+export interface ItemOrProduct {
   name: string;
   terms: TermsChange;
   /**
@@ -30,11 +30,11 @@ export interface Goods {
   readonly sales: Set<number>;
 }
 
-export interface Item extends Goods {
+export interface Item extends ItemOrProduct {
   readonly id: ItemId;
   priceMinor: number;
   onHand: number;
-  product: Goods | undefined;
+  product: ItemOrProduct | undefined;
   /**
    * The log position at which the item joined its product. It is undefined while the import that moves it is still
    * running.
@@ -47,45 +47,48 @@ export type Catalog = Item[];
 
 export const isSameName = (a: string | undefined, b: string): boolean => a?.toLowerCase() === b.toLowerCase();
 
-export const itemOf = (catalog: Catalog, id: number): Item => present(catalog[id - 1], `item ${id}`);
+export const itemById = (catalog: Catalog, id: number): Item => present(catalog[id - 1], `item ${id}`);
 
-export function resolve(catalog: Catalog, reference: ItemReference): Item {
-  if (reference.kind === "id") return itemOf(catalog, reference.id);
+export function resolveItemReference(catalog: Catalog, reference: ItemReference): Item {
+  if (reference.kind === "id") return itemById(catalog, reference.id);
   return present(
     catalog.find(({ name }) => reference.kind === "name" && name === reference.name),
     "a named item",
   );
 }
 
-export const productNamed = (catalog: Catalog, name: string): Goods | undefined =>
+export const findProductByName = (catalog: Catalog, name: string): ItemOrProduct | undefined =>
   catalog.find(({ product }) => isSameName(product?.name, name))?.product;
 
-export const withProduct = (item: Item): readonly Goods[] => (item.product ? [item, item.product] : [item]);
+export const itemAndItsProduct = (item: Item): readonly ItemOrProduct[] =>
+  item.product ? [item, item.product] : [item];
 
 /** Returns the components of a bundle whose sale dates and purchase limits also apply to the bundle. */
-export const coveredUses = (catalog: Catalog, { uses }: Item): Item["uses"] =>
-  uses.filter(({ id }) => withProduct(itemOf(catalog, id)).some(({ terms }) => terms.coversBundles));
+export const limitingComponents = (catalog: Catalog, { uses }: Item): Item["uses"] =>
+  uses.filter(({ id }) => itemAndItsProduct(itemById(catalog, id)).some(({ terms }) => terms.coversBundles));
 
 /** Returns all items and products whose sale dates and purchase limits apply to the given item. */
-export const limitingGoods = (catalog: Catalog, item: Item): readonly Goods[] =>
-  [item, ...coveredUses(catalog, item)].flatMap(({ id }) => withProduct(itemOf(catalog, id)));
+export const limitingItemsAndProducts = (catalog: Catalog, item: Item): readonly ItemOrProduct[] =>
+  [item, ...limitingComponents(catalog, item)].flatMap(({ id }) => itemAndItsProduct(itemById(catalog, id)));
 
-const newGoods = (name: string): Goods => ({ name, terms: {}, sales: new Set() });
+const newItemOrProduct = (name: string): ItemOrProduct => ({ name, terms: {}, sales: new Set() });
 
 /**
  * Propagates membership in sales: from a product to its variants, and from a component to the bundles that contain it.
  */
-export function spreadSales(catalog: Catalog): void {
+export function propagateSales(catalog: Catalog): void {
   for (const item of catalog)
-    for (const { sales } of [item, ...item.uses.map(({ id }) => itemOf(catalog, id))].flatMap(withProduct))
+    for (const { sales } of [item, ...item.uses.map(({ id }) => itemById(catalog, id))].flatMap(
+      itemAndItsProduct,
+    ))
       for (const sale of sales) item.sales.add(sale);
 }
 
 /** Records that all item edits so far are in force from this log position on. */
-export function markInForce(catalog: Catalog, position: number): void {
+export function markEditsInForce(catalog: Catalog, position: number): void {
   for (const item of catalog) {
     item.joinedAt ??= position;
-    for (const goods of withProduct(item)) if (goods.terms.maxPerCustomer) goods.limitedAt ??= position;
+    for (const goods of itemAndItsProduct(item)) if (goods.terms.maxPerCustomer) goods.limitedAt ??= position;
   }
 }
 
@@ -115,30 +118,34 @@ export function applyEdits(catalog: Catalog, edits: ReadonlyMap<Item, ItemEdit>)
     item.priceMinor = priceMinor ?? item.priceMinor;
     item.onHand += stocks.reduce((sum, stock) => sum + stock.delta, delta);
     item.terms = { ...item.terms, ...terms };
-    item.uses = uses?.map((use) => ({ id: resolve(before, use.item).id, units: use.units })) ?? item.uses;
+    item.uses =
+      uses?.map((use) => ({ id: resolveItemReference(before, use.item).id, units: use.units })) ?? item.uses;
     if (product === undefined) continue;
     const joined = product
-      ? (productNamed([...before, ...catalog], product.name) ?? newGoods(product.name))
+      ? (findProductByName([...before, ...catalog], product.name) ?? newItemOrProduct(product.name))
       : undefined;
     if (joined === item.product) continue;
     if (item.product?.limitedAt) item.product.hasLostVariant = true;
     item.joinedAt = undefined;
     item.product = joined;
   }
-  spreadSales(catalog);
+  propagateSales(catalog);
 }
 
-export function applyRows(catalog: Catalog, rows: readonly ImportRow[]): void {
+export function applyImportRows(catalog: Catalog, rows: readonly ImportRow[]): void {
   const edits = new Map<Item, ItemEdit>();
   for (const row of rows) {
     if (row.kind === "edit-item")
-      edits.set(resolve(catalog, row.item), { ...row, delta: (row.delta ?? 0) - (row.moved ?? 0) });
+      edits.set(resolveItemReference(catalog, row.item), {
+        ...row,
+        delta: (row.delta ?? 0) - (row.moved ?? 0),
+      });
     if (row.kind !== "add-item") continue;
     const { name, quantity, stocks = [], ...edit } = row.item;
     const onHand = stocks.reduce((sum, stock) => sum + stock.quantity, quantity);
     const id = itemId(catalog.length + 1);
     catalog.push({
-      ...newGoods(name),
+      ...newItemOrProduct(name),
       id,
       priceMinor: 0,
       onHand,
@@ -146,7 +153,7 @@ export function applyRows(catalog: Catalog, rows: readonly ImportRow[]): void {
       joinedAt: undefined,
       uses: [],
     });
-    edits.set(itemOf(catalog, id), edit);
+    edits.set(itemById(catalog, id), edit);
   }
   applyEdits(catalog, edits);
 }

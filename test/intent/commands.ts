@@ -2,12 +2,12 @@
  * For each kind of command: a generator of random instances, or the reason why it needs none. A new kind of command
  * fails the type check until it is listed here.
  */
-import { importPart } from "../../lab/features/imports/generator.test-support.ts";
-import { underKey } from "../../src/app/fixture.test-support.ts";
+import { stageImportCommand } from "../../lab/features/imports/generator.test-support.ts";
+import { idempotencyKeyId } from "../../src/app/fixture.test-support.ts";
 import type { Command, CommandOf } from "../../src/app/schema.ts";
 import { orderNumber, position } from "../../src/lib/units.ts";
-import type { Draws } from "./draws.ts";
 import { admissionSeconds, type Hold, ranksPerArrival } from "./model.ts";
+import type { RandomFields } from "./random-fields.ts";
 
 /**
  * A command's relative frequency, and a function that generates its fields, or undefined if there is nothing to act on.
@@ -15,21 +15,21 @@ import { admissionSeconds, type Hold, ranksPerArrival } from "./model.ts";
  */
 type CommandGenerator<Kind extends Command["kind"]> = readonly [
   weight: number,
-  draw: (draws: Draws) => Omit<CommandOf<Kind>, "kind" | "id"> | undefined,
+  draw: (draws: RandomFields) => Omit<CommandOf<Kind>, "kind" | "id"> | undefined,
 ];
 
 const holdLimits = { ticksMax: 1_000, unitsMax: 100 };
-const importId = importPart(underKey(0), 0, []).import;
+const importId = stageImportCommand(idempotencyKeyId(0), 0, []).import;
 
-function basket(draw: Draws) {
+function randomBasket(draw: RandomFields) {
   const customer = draw.customer();
   return { shape: "lines", lines: draw.lines(), customer, ...draw.ticket(customer) } as const;
 }
 
-const onHold = <Fields>(hold: Hold | undefined, fields: (hold: Hold) => Fields) =>
+const fieldsForHold = <Fields>(hold: Hold | undefined, fields: (hold: Hold) => Fields) =>
   hold && { hold: hold.row.hold, ...fields(hold) };
 
-const payment = (draw: Draws, { row }: Hold) => ({
+const randomPayment = (draw: RandomFields, { row }: Hold) => ({
   by: draw.caller(),
   reference: draw.oneOf("first", "first", "second"),
   version: draw.chance(0.9) ? (row.revision?.version ?? 1) : 1,
@@ -40,35 +40,40 @@ const payment = (draw: Draws, { row }: Hold) => ({
  * Generates the fields of an exchange that takes up an active waiting-list offer, usually in the name of the offer's
  * own customer.
  */
-function forOffer(draw: Draws) {
+function exchangeFieldsForOffer(draw: RandomFields) {
   const offer = draw.pick([...draw.model.holds.values()].filter(({ row }) => row.marks?.isOffer && !row.end));
   if (offer?.customer === undefined) return undefined;
   const lines = offer.lines.map(({ id, quantity }) => ({ item: { kind: "id", id } as const, quantity }));
   return { offer: offer.row.hold, lines, ...(draw.chance(0.8) && { customer: offer.customer }) };
 }
 
-const writeOff = (draw: Draws) => (draw.chance(0.3) ? ({ writeOff: true } as const) : {});
-const someOrder = (draw: Draws) => orderNumber(Math.max(0, draw.model.orders.length - draw.between(1, 5)));
-const saleName = (draw: Draws): string => draw.oneOf("drop", "fair");
+const maybeWriteOff = (draw: RandomFields) => (draw.chance(0.3) ? ({ writeOff: true } as const) : {});
+const pickRecentOrder = (draw: RandomFields) =>
+  orderNumber(Math.max(0, draw.model.orders.length - draw.between(1, 5)));
+const randomSaleName = (draw: RandomFields): string => draw.oneOf("drop", "fair");
 
-const setup = "It only sets up a market or a session.";
-const restore = "Only a restore sends it.";
-const unrelated = "It changes neither what can be bought nor who may buy it.";
+const skippedAsSetup = "It only sets up a market or a session.";
+const skippedAsRestoreOnly = "Only a restore sends it.";
+const skippedAsUnrelated = "It changes neither what can be bought nor who may buy it.";
 
-export const commands: { readonly [Kind in Command["kind"]]: CommandGenerator<Kind> | string } = {
-  place: [8, (draw) => ({ ...basket(draw), side: "buy", by: draw.caller() })],
-  cancel: [4, (draw) => ({ order: someOrder(draw), ...writeOff(draw) })],
+export const commandGenerators: { readonly [Kind in Command["kind"]]: CommandGenerator<Kind> | string } = {
+  place: [8, (draw) => ({ ...randomBasket(draw), side: "buy", by: draw.caller() })],
+  cancel: [4, (draw) => ({ order: pickRecentOrder(draw), ...maybeWriteOff(draw) })],
   "return-units": [
     2,
-    (draw) => ({ order: someOrder(draw), lines: [{ line: 0, quantity: 1 }], restock: draw.chance(0.7) }),
+    (draw) => ({
+      order: pickRecentOrder(draw),
+      lines: [{ line: 0, quantity: 1 }],
+      restock: draw.chance(0.7),
+    }),
   ],
   exchange: [
     4,
     (draw) => ({
-      ...basket(draw),
-      order: someOrder(draw),
+      ...randomBasket(draw),
+      order: pickRecentOrder(draw),
       returned: { lines: [{ line: 0, quantity: 1 }], restock: draw.chance(0.8) },
-      ...(draw.chance(0.5) && forOffer(draw)),
+      ...(draw.chance(0.5) && exchangeFieldsForOffer(draw)),
       by: draw.caller(),
     }),
   ],
@@ -76,7 +81,7 @@ export const commands: { readonly [Kind in Command["kind"]]: CommandGenerator<Ki
   hold: [
     12,
     (draw) => {
-      const request = basket(draw);
+      const request = randomBasket(draw);
       return {
         ...request,
         ...holdLimits,
@@ -89,7 +94,7 @@ export const commands: { readonly [Kind in Command["kind"]]: CommandGenerator<Ki
   "change-hold": [
     4,
     (draw) =>
-      onHold(draw.hold(), ({ row, customer }) => ({
+      fieldsForHold(draw.hold(), ({ row, customer }) => ({
         lines: draw.chance(0.5)
           ? draw.lines()
           : row.lines.map(({ id }) => ({ item: { kind: "id", id } as const, quantity: draw.between(1, 3) })),
@@ -101,29 +106,29 @@ export const commands: { readonly [Kind in Command["kind"]]: CommandGenerator<Ki
   "extend-hold": [
     2,
     (draw) =>
-      onHold(draw.hold(), ({ customer }) => ({
+      fieldsForHold(draw.hold(), ({ customer }) => ({
         ticks: draw.oneOf(5, 500),
         ticksMax: holdLimits.ticksMax,
         by: draw.caller(customer),
       })),
   ],
-  "confirm-hold": [2, (draw) => onHold(draw.hold(), (hold) => payment(draw, hold))],
+  "confirm-hold": [2, (draw) => fieldsForHold(draw.hold(), (hold) => randomPayment(draw, hold))],
   "settle-hold": [
     6,
     (draw) =>
-      onHold(draw.hold(0.2), (hold) => ({
-        ...payment(draw, hold),
+      fieldsForHold(draw.hold(0.2), (hold) => ({
+        ...randomPayment(draw, hold),
         searched: position(0),
         recorded: position(0),
       })),
   ],
-  "release-hold": [3, (draw) => onHold(draw.hold(), () => writeOff(draw))],
+  "release-hold": [3, (draw) => fieldsForHold(draw.hold(), () => maybeWriteOff(draw))],
   "release-holds": [
     1,
     (draw) => {
       const hold = draw.hold();
       return hold && draw.chance(0.5)
-        ? { ids: [hold.row.hold], ...writeOff(draw) }
+        ? { ids: [hold.row.hold], ...maybeWriteOff(draw) }
         : { name: draw.item().name };
     },
   ],
@@ -162,7 +167,7 @@ export const commands: { readonly [Kind in Command["kind"]]: CommandGenerator<Ki
       if (former) return undefined;
       const rows = [draw.importRow(staged.flat())];
       if (draw.chance(0.3)) rows.push(draw.importRow([...staged.flat(), ...rows]));
-      return importPart(underKey(0), staged.length, rows);
+      return stageImportCommand(idempotencyKeyId(0), staged.length, rows);
     },
   ],
   "commit-import": [
@@ -198,7 +203,7 @@ export const commands: { readonly [Kind in Command["kind"]]: CommandGenerator<Ki
     (draw) => {
       const { name, product } = draw.item();
       return {
-        name: saleName(draw),
+        name: randomSaleName(draw),
         opensAt: draw.soon(),
         admissionSeconds,
         nonce: draw.unique(),
@@ -212,9 +217,9 @@ export const commands: { readonly [Kind in Command["kind"]]: CommandGenerator<Ki
   ],
   "change-sale": [
     2,
-    (draw) => ({ name: saleName(draw), state: draw.oneOf("running", "running", "paused", "ended") }),
+    (draw) => ({ name: randomSaleName(draw), state: draw.oneOf("running", "running", "paused", "ended") }),
   ],
-  "reschedule-sale": [1, (draw) => ({ name: saleName(draw), opensAt: draw.soon() })],
+  "reschedule-sale": [1, (draw) => ({ name: randomSaleName(draw), opensAt: draw.soon() })],
   "issue-admission": [
     2,
     (draw) => {
@@ -247,31 +252,31 @@ export const commands: { readonly [Kind in Command["kind"]]: CommandGenerator<Ki
   ],
   tick: [8, () => ({})],
 
-  found: setup,
-  "found-items": setup,
-  "adopt-rules": setup,
-  "open-session": setup,
-  acknowledge: setup,
-  "start-access": setup,
-  "skip-orders": restore,
-  "skip-items": restore,
-  "keep-refund": restore,
-  "keep-shipped-hold": restore,
-  "keep-shipped-key": restore,
-  refund: unrelated,
-  "reverse-refund": unrelated,
-  fulfill: unrelated,
-  "cancel-fulfillment": unrelated,
-  "change-tracking": unrelated,
-  "annotate-order": unrelated,
-  "annotate-hold": unrelated,
-  "set-item-defaults": unrelated,
+  found: skippedAsSetup,
+  "found-items": skippedAsSetup,
+  "adopt-rules": skippedAsSetup,
+  "open-session": skippedAsSetup,
+  acknowledge: skippedAsSetup,
+  "start-access": skippedAsSetup,
+  "skip-orders": skippedAsRestoreOnly,
+  "skip-items": skippedAsRestoreOnly,
+  "keep-refund": skippedAsRestoreOnly,
+  "keep-shipped-hold": skippedAsRestoreOnly,
+  "keep-shipped-key": skippedAsRestoreOnly,
+  refund: skippedAsUnrelated,
+  "reverse-refund": skippedAsUnrelated,
+  fulfill: skippedAsUnrelated,
+  "cancel-fulfillment": skippedAsUnrelated,
+  "change-tracking": skippedAsUnrelated,
+  "annotate-order": skippedAsUnrelated,
+  "annotate-hold": skippedAsUnrelated,
+  "set-item-defaults": skippedAsUnrelated,
   "pace-sale": "It changes how many buyers the leader admits, and these histories draw their own admissions.",
-  "add-key": unrelated,
-  "change-key": unrelated,
-  "add-webhook": unrelated,
-  "remove-webhook": unrelated,
-  "resume-webhook": unrelated,
-  "rotate-webhook": unrelated,
-  "report-webhooks": unrelated,
+  "add-key": skippedAsUnrelated,
+  "change-key": skippedAsUnrelated,
+  "add-webhook": skippedAsUnrelated,
+  "remove-webhook": skippedAsUnrelated,
+  "resume-webhook": skippedAsUnrelated,
+  "rotate-webhook": skippedAsUnrelated,
+  "report-webhooks": skippedAsUnrelated,
 };

@@ -1,14 +1,14 @@
 /** Regression tests for command sequences that random histories reach too rarely. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { importPart } from "../../lab/features/imports/generator.test-support.ts";
-import { goods, named, openShop, underKey } from "../../src/app/fixture.test-support.ts";
+import { stageImportCommand } from "../../lab/features/imports/generator.test-support.ts";
+import { goods, idempotencyKeyId, named, openShop } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
 import type { ImportRow } from "../../src/features/imports/import-rows.ts";
 import { itemId } from "../../src/lib/units.ts";
 
-const item = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
-const [shoe, sock, set] = [item(1), item(2), item(3)];
+const itemReference = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
+const [shoe, sock, set] = [itemReference(1), itemReference(2), itemReference(3)];
 const product = { name: "Runner" };
 const sale = {
   name: "drop",
@@ -20,12 +20,12 @@ const sale = {
 };
 const hold = { hold: [1, 1, 1, 1], shape: "single", ticks: 9, ticksMax: 9, unitsMax: 9 };
 
-function shoeShop(rules?: number) {
+function openShoeShop(rules?: number) {
   const stock = { priceMinor: 1, quantity: 5 };
   const items = [{ name: "Shoe", product }, { name: "Sock" }, { name: "Set" }];
   const shop = openShop({ ...goods, items: items.map((each) => ({ ...each, ...stock })) }, rules);
   const send = (kind: Command["kind"], fields: object) =>
-    shop.runOne({ kind, ...fields, id: underKey(shop.market.position) } as Command);
+    shop.runOne({ kind, ...fields, id: idempotencyKeyId(shop.market.position) } as Command);
   const accept: typeof send = (kind, fields) => {
     const reply = send(kind, fields);
     assert.notEqual(reply.kind, "refused");
@@ -40,7 +40,7 @@ function shoeShop(rules?: number) {
       return send("settle-hold", { hold: hold.hold, searched: 0, recorded: 0, version: 2 });
     },
     importRows(...rows: readonly ImportRow[]) {
-      const part = importPart(underKey(0), 0, rows);
+      const part = stageImportCommand(idempotencyKeyId(0), 0, rows);
       accept("stage-import", part);
       return send("commit-import", { import: part.import, parts: 1 });
     },
@@ -52,7 +52,7 @@ for (const [name, history] of [
   ["Sock", "has an item that joined the sale"],
 ] as const)
   test(`a late payment for an ended hold cannot bypass a sale's queue just because the hold ${history}`, () => {
-    const { accept, payLate } = shoeShop();
+    const { accept, payLate } = openShoeShop();
     accept("hold", { ...hold, lines: [named(name, 2)] });
     accept("create-sale", sale);
     accept("change-hold", { ...hold, lines: [named(name, name === "Shoe" ? 1 : 3)] });
@@ -61,7 +61,7 @@ for (const [name, history] of [
   });
 
 test("a buyer admitted to a sale under rules version 8 can still pay late after the market upgrades to rules version 9", () => {
-  const { shop, accept, send } = shoeShop(8);
+  const { shop, accept, send } = openShoeShop(8);
   accept("create-sale", sale);
   shop.runOne({
     kind: "admit",
@@ -75,7 +75,7 @@ test("a buyer admitted to a sale under rules version 8 can still pay late after 
 });
 
 test("an import that would remove a product's purchase limit by replacing all its variants is refused", () => {
-  const { accept, importRows } = shoeShop();
+  const { accept, importRows } = openShoeShop();
   const terms = { maxPerCustomer: 1 };
   accept("edit-product", { product: product.name, terms });
   const reply = importRows(
@@ -86,7 +86,7 @@ test("an import that would remove a product's purchase limit by replacing all it
 });
 
 test("an import is refused if a bundle would drop out of its sale after one row, even though a later row puts it back", () => {
-  const { accept, importRows } = shoeShop();
+  const { accept, importRows } = openShoeShop();
   accept("edit-item", { item: set, uses: [{ item: shoe, units: 1 }] });
   accept("create-sale", sale);
   const reply = importRows(
@@ -97,7 +97,7 @@ test("an import is refused if a bundle would drop out of its sale after one row,
 });
 
 test("if a variant joins a product while its purchase limit is lifted, its purchases count once the limit is set again", () => {
-  const { send, accept } = shoeShop();
+  const { send, accept } = openShoeShop();
   const limit = (maxPerCustomer: number | null) =>
     accept("edit-product", { product: product.name, terms: { maxPerCustomer } });
   const order = { side: "buy", shape: "single", customer: "ann", lines: [named("Sock", 1)] };

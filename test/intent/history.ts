@@ -2,7 +2,7 @@
  * Runs one seeded sequence of random commands (a history) on a small market, and stops at the first violation of the
  * shopkeeper's intent.
  */
-import { at, underKey } from "../../src/app/fixture.test-support.ts";
+import { at, idempotencyKeyId } from "../../src/app/fixture.test-support.ts";
 import {
   apply,
   type Command,
@@ -16,19 +16,19 @@ import {
   schema,
 } from "../../src/app/schema.ts";
 import { decodeImportRows } from "../../src/features/imports/import-rows.ts";
-import { entriesTable } from "../../src/features/waiting-lists/tables.ts";
+import { waitingListTable } from "../../src/features/waiting-lists/tables.ts";
 import { present } from "../../src/lib/assert.ts";
 import { type Random, seededRandom } from "../../src/lib/random.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { marketState, replaceMarket, rowsOf } from "../../src/market/state/market.ts";
 import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
-import { commands } from "./commands.ts";
-import { createDraws } from "./draws.ts";
-import { finalFaults, judge, type Outcome } from "./judge.ts";
+import { commandGenerators } from "./commands.ts";
+import { type CommandOutcome, findEndOfRunFaults, judge } from "./judge.ts";
 import { newModel } from "./model.ts";
+import { createRandomFields } from "./random-fields.ts";
 
-const drawsPerHistory = 300;
-const operator = { key: { id: 0, name: "local" } };
+const commandsPerHistory = 300;
+const operatorActor = { key: { id: 0, name: "local" } };
 
 const definition: MarketDefinition = {
   name: "goods",
@@ -50,7 +50,7 @@ const definition: MarketDefinition = {
 };
 
 export interface History {
-  readonly outcomes: readonly Outcome[];
+  readonly outcomes: readonly CommandOutcome[];
   /** The violations that ended the run, or an empty list if there were none. */
   readonly faults: readonly string[];
 }
@@ -60,8 +60,8 @@ export interface History {
  * the weights randomly, so that some runs reach rare combinations. `apply-import` always has a high weight, so that
  * imports finish soon.
  */
-function weightedKinds(random: Random): readonly Command["kind"][] {
-  return Object.entries(commands).flatMap(([kind, entry]) =>
+function weightedCommandKinds(random: Random): readonly Command["kind"][] {
+  return Object.entries(commandGenerators).flatMap(([kind, entry]) =>
     typeof entry === "string"
       ? []
       : Array(Math.ceil(entry[0] * (kind === "apply-import" ? 5 : 100 ** random() / 4))).fill(kind),
@@ -71,13 +71,18 @@ function weightedKinds(random: Random): readonly Command["kind"][] {
 export function playHistory(seed: number, rules: number): History {
   const [random, market, model] = [seededRandom(seed), emptyMarket(), newModel(definition.items, at)];
   const stored = new StoredRowCache(schema);
-  const outcomes: Outcome[] = [];
+  const outcomes: CommandOutcome[] = [];
   const faults: string[] = [];
 
   function send(kind: Command["kind"], fields: object): void {
     const isRequest = schema.kindOf({ kind }).from === "client";
-    const by = (isRequest || kind === "forget-customer") && { by: operator };
-    const drawn = { kind, ...by, ...fields, ...(isRequest && { id: underKey(market.position) }) } as Command;
+    const by = (isRequest || kind === "forget-customer") && { by: operatorActor };
+    const drawn = {
+      kind,
+      ...by,
+      ...fields,
+      ...(isRequest && { id: idempotencyKeyId(market.position) }),
+    } as Command;
     if (requiredRules(drawn) > rules) return;
     // Encode and decode the command, so that one that no front-end could send is rejected.
     const command = decodeCommand(encodeCommand(drawn));
@@ -89,7 +94,7 @@ export function playHistory(seed: number, rules: number): History {
       command,
       reply: present(replies[0], "a reply"),
       feed: rows.journal.flatMap(({ entries }) => entries) as JournalChange[],
-      entries: rowsOf(market, entriesTable).all(),
+      entries: rowsOf(market, waitingListTable).all(),
       onHand: market.items.map(({ quantity, held }) => quantity + held),
     };
     outcomes.push(outcome);
@@ -100,32 +105,32 @@ export function playHistory(seed: number, rules: number): History {
   send("add-location", { name: "north", sells: true });
   send("set-access", { changes: { kind: "shop", secondsPerItem: 20, unitsPerBuyer: 0 } });
   send("add-key", { name: "web", scopes: ["checkout"], nonce: [1, 2, 3, 4] });
-  const draws = createDraws(random, model, market, { id: market.position, name: "web" });
-  const kinds = weightedKinds(random);
-  for (let i = 0; i < drawsPerHistory && faults.length === 0; i++) {
+  const draws = createRandomFields(random, model, market, { id: market.position, name: "web" });
+  const kinds = weightedCommandKinds(random);
+  for (let i = 0; i < commandsPerHistory && faults.length === 0; i++) {
     // Prefer continuing a staged import, because it blocks all other edits until it is committed.
     const continuesImport = model.staged.length > 0 && draws.chance(0.6);
     const kind = continuesImport
       ? draws.oneOf("stage-import", "stage-import", "commit-import")
       : present(draws.pick(kinds), "a kind");
-    const entry = commands[kind];
+    const entry = commandGenerators[kind];
     const fields = typeof entry === "string" ? undefined : entry[1](draws);
     if (fields !== undefined) send(kind, fields);
     // Occasionally simulate a restart, which rebuilds all in-memory indexes from the stored rows.
     if (draws.chance(0.01)) replaceMarket(market, marketState(market));
   }
-  return { outcomes, faults: faults.length > 0 ? faults : [...finalFaults(model)] };
+  return { outcomes, faults: faults.length > 0 ? faults : [...findEndOfRunFaults(model)] };
 }
 
 /** Formats a run as text: one line per command, with its log position and its reply. */
-export const traceOf = ({ outcomes }: History): string =>
+export const formatTrace = ({ outcomes }: History): string =>
   outcomes
     .map(
       (
         {
           command: { id: _, ...command },
           reply,
-        }: { command: Command & { id?: unknown }; reply: Outcome["reply"] },
+        }: { command: Command & { id?: unknown }; reply: CommandOutcome["reply"] },
         i,
       ) => {
         const rows =

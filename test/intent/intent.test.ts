@@ -7,8 +7,8 @@ import { test } from "node:test";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { latestRules } from "../../src/app/schema.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
-import { commands } from "./commands.ts";
-import { playHistory, traceOf } from "./history.ts";
+import { commandGenerators } from "./commands.ts";
+import { formatTrace, playHistory } from "./history.ts";
 
 test("random command sequences never violate the shopkeeper's limits, prices or sale settings, and exercise every generated kind of command", () => {
   const accepted = new Set<string>();
@@ -16,14 +16,14 @@ test("random command sequences never violate the shopkeeper's limits, prices or 
     const replay = `Replay: BAZAAR_TEST_SEED=${seed} node --test test/intent/intent.test.ts`;
     try {
       const history = playHistory(seed, latestRules);
-      if (history.faults.length > 0) assert.fail(`${traceOf(history)}\n${history.faults.join("\n")}`);
+      if (history.faults.length > 0) assert.fail(`${formatTrace(history)}\n${history.faults.join("\n")}`);
       for (const { command, reply } of history.outcomes)
         if (reply.kind !== "refused") accepted.add(command.kind);
     } catch (cause) {
       throw new Error(replay, { cause });
     }
   }
-  for (const [kind, entry] of Object.entries(commands))
+  for (const [kind, entry] of Object.entries(commandGenerators))
     assert(typeof entry === "string" || accepted.has(kind), `no ${kind} was accepted`);
 });
 

@@ -7,12 +7,19 @@ import type { HoldRow } from "../../src/features/holds/tables.ts";
 import type { EntryRow } from "../../src/features/waiting-lists/tables.ts";
 import type { OrderLine } from "../../src/market/tables/order-line.ts";
 import type { OrderRow } from "../../src/market/tables/rows.ts";
-import { isSameName, itemOf, limitingGoods, withProduct } from "./catalog.ts";
-import { type Entry, type Hold, type Model, moveStock, recordIntent, unitsOf } from "./model.ts";
-import { inBothCatalogs, limitRefusalFaults, takingFaults } from "./takings.ts";
+import { isSameName, itemAndItsProduct, itemById, limitingItemsAndProducts } from "./catalog.ts";
+import {
+  countItemUnits,
+  type Hold,
+  type Model,
+  moveStock,
+  recordIntent,
+  type WaitingEntry,
+} from "./model.ts";
+import { faultsInBothCatalogs, findAcquisitionFaults, findWrongLimitRefusal } from "./takings.ts";
 
 /** A command with its reply, and the market's observable state afterwards. */
-export interface Outcome {
+export interface CommandOutcome {
   readonly command: Command;
   readonly reply: Reply;
   readonly feed: readonly JournalChange[];
@@ -21,7 +28,7 @@ export interface Outcome {
   readonly onHand: readonly number[];
 }
 
-const contentsOf = (lines: readonly OrderLine[]): string =>
+const linesFingerprint = (lines: readonly OrderLine[]): string =>
   JSON.stringify(
     lines.map(({ id, quantity, priceMinor, uses = [] }) => [
       id,
@@ -31,8 +38,10 @@ const contentsOf = (lines: readonly OrderLine[]): string =>
     ]),
   );
 
-const isSameRequest = (a: Entry, b: Pick<EntryRow, "customer"> & { readonly item: number }): boolean =>
-  a.item === b.item && isSameName(b.customer, a.customer);
+const isSameWaitingEntry = (
+  a: WaitingEntry,
+  b: Pick<EntryRow, "customer"> & { readonly item: number },
+): boolean => a.item === b.item && isSameName(b.customer, a.customer);
 
 function* judgeOrder(
   model: Model,
@@ -46,34 +55,36 @@ function* judgeOrder(
   model.orders.push(purchase);
   moveStock(model, lines, -1);
   const how = hold ? "a late payment" : "a request";
-  if (!hold || hold.row.end) yield* takingFaults(model, { how, command, purchase, added: lines });
-  if (hold && contentsOf(hold.row.lines) !== contentsOf(lines))
+  if (!hold || hold.row.end) yield* findAcquisitionFaults(model, { how, command, purchase, added: lines });
+  if (hold && linesFingerprint(hold.row.lines) !== linesFingerprint(lines))
     yield "a payment bought other goods than were held";
   for (const { id, uses = [] } of lines)
-    yield* inBothCatalogs(model, (catalog) =>
-      itemOf(catalog, id).uses.every((quota) =>
+    yield* faultsInBothCatalogs(model, (catalog) =>
+      itemById(catalog, id).uses.every((quota) =>
         uses.some((use) => use.id === quota.id && use.units >= quota.units),
       )
         ? []
         : ["an order was not counted by its quota"],
     );
   for (const entry of model.entries)
-    if (isSameName(customer, entry.customer)) entry.quantity -= unitsOf(lines, entry.item);
+    if (isSameName(customer, entry.customer)) entry.quantity -= countItemUnits(lines, entry.item);
   model.entries = model.entries.filter(({ quantity }) => quantity > 0);
 }
 
 function* judgeOffer(model: Model, hold: Hold): Iterable<string> {
   const entry = model.entries.find(
-    ({ item, customer }) => isSameName(hold.customer, customer) && unitsOf(hold.lines, item) > 0,
+    ({ item, customer }) => isSameName(hold.customer, customer) && countItemUnits(hold.lines, item) > 0,
   );
   if (model.areOffersPaused) yield "an offer was made during a pause";
-  if (entry === undefined || entry.quantity !== unitsOf(hold.lines, entry.item))
+  if (entry === undefined || entry.quantity !== countItemUnits(hold.lines, entry.item))
     yield "a customer was offered what they no longer wait for";
   if (entry === undefined) return;
   hold.entry = entry;
   model.entries = model.entries.filter((each) => each !== entry);
-  const terms = limitingGoods(model.catalog, itemOf(model.catalog, entry.item)).map((goods) => goods.terms);
-  const isEligible = ({ isBuyer }: Entry) =>
+  const terms = limitingItemsAndProducts(model.catalog, itemById(model.catalog, entry.item)).map(
+    (goods) => goods.terms,
+  );
+  const isEligible = ({ isBuyer }: WaitingEntry) =>
     !terms.some(({ maxPerCustomer, hidden }) => maxPerCustomer || (hidden && isBuyer));
   const ahead = model.entries.filter(
     ({ item, joinedAt }) => item === entry.item && joinedAt < entry.joinedAt,
@@ -90,7 +101,7 @@ function recordRelease(model: Model, command: Command, { lines, entry, customer 
   if (command.kind !== "release-hold" && command.kind !== "release-holds") return;
   if (command.writeOff) moveStock(model, lines, -1);
   const isWithdrawn = command.writeOff || (command.kind === "release-holds" && model.areOffersPaused);
-  if (isWithdrawn && entry && customer && !model.entries.some((each) => isSameRequest(each, entry)))
+  if (isWithdrawn && entry && customer && !model.entries.some((each) => isSameWaitingEntry(each, entry)))
     model.entries.push(entry);
 }
 
@@ -106,7 +117,7 @@ function* judgeHold(model: Model, command: Command, row: HoldRow): Iterable<stri
   model.holds.set(row.hold.join(), hold);
   if (row.end) recordRelease(model, command, hold);
   const lines = row.end ? [] : row.lines;
-  const added = lines.filter(({ id }) => unitsOf(lines, id) > unitsOf(hold.lines, id));
+  const added = lines.filter(({ id }) => countItemUnits(lines, id) > countItemUnits(hold.lines, id));
   Object.assign(hold, { row, lines });
   if (added.length === 0) return;
   hold.takenAt = model.position;
@@ -114,7 +125,12 @@ function* judgeHold(model: Model, command: Command, row: HoldRow): Iterable<stri
   if (isOffer) yield* judgeOffer(model, hold);
   else if (command.by?.buyer && !row.marks?.isOffer && row.expires - model.tick > model.secondsPerItem + 1)
     yield "a buyer took units for longer than buyers may";
-  yield* takingFaults(model, { how: isOffer ? "an offer" : "a request", command, purchase: hold, added });
+  yield* findAcquisitionFaults(model, {
+    how: isOffer ? "an offer" : "a request",
+    command,
+    purchase: hold,
+    added,
+  });
 }
 
 /**
@@ -123,7 +139,7 @@ function* judgeHold(model: Model, command: Command, row: HoldRow): Iterable<stri
  */
 function paymentOutcome(
   { orders, holds }: Model,
-  { command, reply }: Outcome,
+  { command, reply }: CommandOutcome,
   reference: string,
 ): string | undefined {
   if (reply.kind === "placed") return `order ${reply.order.number}`;
@@ -137,7 +153,7 @@ function paymentOutcome(
   return isRefund && command.kind === "settle-hold" ? "refund" : undefined;
 }
 
-function* judgePayment(model: Model, step: Outcome): Iterable<string> {
+function* judgePayment(model: Model, step: CommandOutcome): Iterable<string> {
   const { command, feed } = step;
   if ((command.kind !== "settle-hold" && command.kind !== "confirm-hold") || !command.reference) return;
   const outcome = paymentOutcome(model, step, command.reference);
@@ -151,24 +167,24 @@ function* judgePayment(model: Model, step: Outcome): Iterable<string> {
   if (payment.outcome !== outcome) yield "a payment had two outcomes";
 }
 
-function* judgeAccepted(model: Model, { command, reply }: Outcome): Iterable<string> {
+function* judgeAcceptedCommand(model: Model, { command, reply }: CommandOutcome): Iterable<string> {
   const products = model.catalog.map(({ product }) => product);
   recordIntent(model, command, reply);
   for (const [i, item] of model.catalog.entries()) {
     const limit = products[i]?.terms.maxPerCustomer;
     if (
       limit &&
-      !withProduct(item).some(({ terms }) => terms.maxPerCustomer && terms.maxPerCustomer <= limit)
+      !itemAndItsProduct(item).some(({ terms }) => terms.maxPerCustomer && terms.maxPerCustomer <= limit)
     )
       yield "an edit lifted a product's limit from a variant";
   }
 }
 
 /** Updates the model with a command's outcome, and yields each violation of the shopkeeper's intent. */
-export function* judge(model: Model, outcome: Outcome): Iterable<string> {
+export function* judge(model: Model, outcome: CommandOutcome): Iterable<string> {
   const { command, reply, feed, entries, onHand } = outcome;
-  if (reply.kind !== "refused") yield* judgeAccepted(model, outcome);
-  else if (reply.refusal.reason === "customer-limit") yield* limitRefusalFaults(model, command);
+  if (reply.kind !== "refused") yield* judgeAcceptedCommand(model, outcome);
+  else if (reply.refusal.reason === "customer-limit") yield* findWrongLimitRefusal(model, command);
   else if (command.kind === "stage-import" || command.kind === "commit-import") model.staged = [];
   if (reply.kind === "placed") yield* judgeOrder(model, command, reply.order);
   for (const change of feed) {
@@ -176,12 +192,13 @@ export function* judge(model: Model, outcome: Outcome): Iterable<string> {
   }
   for (const change of feed) {
     if (change.kind === "waiting-list-joined")
-      for (const entry of model.entries) if (isSameRequest(entry, change.entry)) entry.id = change.entry.hold;
+      for (const entry of model.entries)
+        if (isSameWaitingEntry(entry, change.entry)) entry.id = change.entry.hold;
   }
   yield* judgePayment(model, outcome);
   if (
     !model.entries.every((entry) =>
-      entries.some((row) => isSameRequest(entry, row) && row.quantity >= entry.quantity),
+      entries.some((row) => isSameWaitingEntry(entry, row) && row.quantity >= entry.quantity),
     )
   )
     yield "a waiting customer lost their place without an offer";
@@ -189,7 +206,7 @@ export function* judge(model: Model, outcome: Outcome): Iterable<string> {
     yield "a stock differs from the shelf";
 }
 
-export function* finalFaults({ payments }: Model): Iterable<string> {
+export function* findEndOfRunFaults({ payments }: Model): Iterable<string> {
   for (const { outcome, refundsInFeed } of payments.values())
     if (refundsInFeed !== Number(outcome === "refund")) yield "a refund is not in the feed exactly once";
 }

@@ -11,15 +11,15 @@ import type { ItemDefinition } from "../../src/market/definition/definition.ts";
 import type { OrderLine } from "../../src/market/tables/order-line.ts";
 import {
   applyEdits,
-  applyRows,
+  applyImportRows,
   type Catalog,
+  findProductByName,
   isSameName,
-  itemOf,
-  markInForce,
-  productNamed,
-  resolve,
-  spreadSales,
-  withProduct,
+  itemAndItsProduct,
+  itemById,
+  markEditsInForce,
+  propagateSales,
+  resolveItemReference,
 } from "./catalog.ts";
 
 export interface Sale {
@@ -53,10 +53,10 @@ export interface Purchase {
 export interface Hold extends Purchase {
   row: HoldRow;
   /** The waiting-list entry for which this hold was offered. */
-  entry?: Entry;
+  entry?: WaitingEntry;
 }
 
-export interface Entry {
+export interface WaitingEntry {
   id: Hash128;
   readonly customer: string;
   readonly item: number;
@@ -81,7 +81,7 @@ export interface Model {
   /** All holds, keyed by their 128-bit id as a string. */
   readonly holds: Map<string, Hold>;
   readonly orders: (Purchase & { readonly reference: string | undefined })[];
-  entries: Entry[];
+  entries: WaitingEntry[];
   /** The outcome of each payment, keyed by hold id and payment reference. */
   readonly payments: Map<string, { readonly outcome: string; refundsInFeed: number }>;
   areOffersPaused: boolean;
@@ -93,7 +93,7 @@ export const ranksPerArrival = 2 ** 28;
 
 export function newModel(items: readonly ItemDefinition[], time: number): Model {
   const catalog: Catalog = [];
-  applyRows(
+  applyImportRows(
     catalog,
     items.map((item) => ({ kind: "add-item", item })),
   );
@@ -114,10 +114,10 @@ export function newModel(items: readonly ItemDefinition[], time: number): Model 
   };
 }
 
-export const purchasesOf = ({ holds, orders }: Model, customer: string): readonly Purchase[] =>
+export const purchasesByCustomer = ({ holds, orders }: Model, customer: string): readonly Purchase[] =>
   [...holds.values(), ...orders].filter((purchase) => isSameName(purchase.customer, customer));
 
-export const unitsOf = (lines: readonly OrderLine[], item: number): number =>
+export const countItemUnits = (lines: readonly OrderLine[], item: number): number =>
   lines.reduce((sum, { id, quantity }) => (id === item ? sum + quantity : sum), 0);
 
 /**
@@ -127,17 +127,17 @@ export const unitsOf = (lines: readonly OrderLine[], item: number): number =>
 export function moveStock({ catalog }: Model, lines: readonly OrderLine[], sign: number): void {
   for (const line of lines)
     for (const { id, units } of [{ id: line.id, units: 1 }, ...(line.uses ?? [])])
-      itemOf(catalog, id).onHand += sign * units * line.quantity;
+      itemById(catalog, id).onHand += sign * units * line.quantity;
 }
 
-function recordEdit(model: Model, command: Command, reply: Reply): void {
+function recordCatalogEdit(model: Model, command: Command, reply: Reply): void {
   const { catalog } = model;
-  if (command.kind === "add-item") applyRows(catalog, [command]);
+  if (command.kind === "add-item") applyImportRows(catalog, [command]);
   else if (command.kind === "edit-item" || command.kind === "change-item") {
     const count = "count" in command && { delta: command.count.onHand - command.count.expected };
-    applyEdits(catalog, new Map([[resolve(catalog, command.item), { ...command, ...count }]]));
+    applyEdits(catalog, new Map([[resolveItemReference(catalog, command.item), { ...command, ...count }]]));
   } else if (command.kind === "edit-product") {
-    const product = present(productNamed(catalog, command.product), "the edited product");
+    const product = present(findProductByName(catalog, command.product), "the edited product");
     product.name = command.name ?? product.name;
     product.terms = { ...product.terms, ...command.terms };
   } else if (command.kind === "stage-import")
@@ -146,12 +146,12 @@ function recordEdit(model: Model, command: Command, reply: Reply): void {
     const rows = model.staged.splice(0).flat();
     if (command.isDryRun) return;
     model.former = structuredClone(catalog);
-    applyRows(catalog, rows);
+    applyImportRows(catalog, rows);
   } else if (command.kind === "apply-import" && reply.kind === "import" && reply.parts === 0)
     model.former = undefined;
 }
 
-function recordSale(model: Model, command: Command): void {
+function recordSaleChange(model: Model, command: Command): void {
   const { catalog, sales, position: id, tick, time } = model;
   if (command.kind === "create-sale") {
     const { name, nonce, opensAt = time, items, products } = command;
@@ -165,9 +165,9 @@ function recordSale(model: Model, command: Command): void {
       issuedUntil: new Map(),
       spent: new Set(),
     });
-    for (const goods of catalog.flatMap(withProduct))
+    for (const goods of catalog.flatMap(itemAndItsProduct))
       if ([...items, ...products].some((each) => isSameName(goods.name, each))) goods.sales.add(id);
-    spreadSales(catalog);
+    propagateSales(catalog);
   }
   for (const [name, sale] of sales) {
     const step = command.kind === "admit" ? command.steps.find((each) => each.sale === sale.id) : undefined;
@@ -180,18 +180,18 @@ function recordSale(model: Model, command: Command): void {
     sale.isPaused = command.state === "paused";
     if (command.state !== "ended") continue;
     sales.delete(name);
-    for (const goods of [...catalog, ...(model.former ?? [])].flatMap(withProduct))
+    for (const goods of [...catalog, ...(model.former ?? [])].flatMap(itemAndItsProduct))
       goods.sales.delete(sale.id);
   }
 }
 
-function recordEntries(model: Model, command: Command): void {
-  const remove = (matches: (entry: Entry) => boolean): void => {
+function recordWaitingListChange(model: Model, command: Command): void {
+  const remove = (matches: (entry: WaitingEntry) => boolean): void => {
     model.entries = model.entries.filter((entry) => !matches(entry));
   };
   if (command.kind === "join-waiting-list") {
     const { hold: id, customer, quantity, by } = command;
-    const item = resolve(model.catalog, command.item).id;
+    const item = resolveItemReference(model.catalog, command.item).id;
     model.entries.push({
       id,
       customer,
@@ -225,10 +225,11 @@ function recordReturn(model: Model, command: Command): void {
  * judge.ts.
  */
 export function recordIntent(model: Model, command: Command, reply: Reply): void {
-  for (const record of [recordEdit, recordSale, recordEntries, recordReturn]) record(model, command, reply);
+  for (const record of [recordCatalogEdit, recordSaleChange, recordWaitingListChange, recordReturn])
+    record(model, command, reply);
   if (command.kind === "set-access")
     model.secondsPerItem = command.changes.secondsPerItem ?? model.secondsPerItem;
   if (command.kind === "forget-customer")
-    for (const purchase of purchasesOf(model, command.customer)) purchase.customer = undefined;
-  if (model.former === undefined) markInForce(model.catalog, model.position);
+    for (const purchase of purchasesByCustomer(model, command.customer)) purchase.customer = undefined;
+  if (model.former === undefined) markEditsInForce(model.catalog, model.position);
 }

@@ -4,18 +4,18 @@ import { arrivalMax } from "../../src/features/orders/admission.ts";
 import type { OrderLine } from "../../src/market/tables/order-line.ts";
 import {
   type Catalog,
-  coveredUses,
-  type Goods,
   type Item,
+  type ItemOrProduct,
   isSameName,
-  itemOf,
-  limitingGoods,
-  resolve,
-  withProduct,
+  itemAndItsProduct,
+  itemById,
+  limitingComponents,
+  limitingItemsAndProducts,
+  resolveItemReference,
 } from "./catalog.ts";
-import { type Model, type Purchase, purchasesOf, type Sale } from "./model.ts";
+import { type Model, type Purchase, purchasesByCustomer, type Sale } from "./model.ts";
 
-export interface Taking {
+export interface UnitAcquisition {
   readonly how: "a request" | "an offer" | "a late payment";
   readonly command: Command;
   /** The hold or order after the command, including the units that it has just gained. */
@@ -28,7 +28,7 @@ export interface Taking {
  * Returns the violations that `check` finds. While an import is being applied, it keeps only those found with both the
  * old and the new catalog.
  */
-export function inBothCatalogs(
+export function faultsInBothCatalogs(
   { catalog, former }: Model,
   check: (catalog: Catalog) => Iterable<string>,
 ): string[] {
@@ -41,12 +41,17 @@ export function inBothCatalogs(
  * Counts the units of matching items in the lines. Units inside a bundle count if their limits applied to that bundle
  * when it was bought.
  */
-function unitsIn(catalog: Catalog, lines: readonly OrderLine[], matches: (item: Item) => boolean): number {
+function countMatchingUnits(
+  catalog: Catalog,
+  lines: readonly OrderLine[],
+  matches: (item: Item) => boolean,
+): number {
   let sum = 0;
   for (const { id, quantity, uses = [] } of lines) {
-    const inside = uses.filter((use) => use.covered && matches(itemOf(catalog, use.id)));
+    const inside = uses.filter((use) => use.covered && matches(itemById(catalog, use.id)));
     sum +=
-      quantity * (inside.reduce((all, { units }) => all + units, 0) || Number(matches(itemOf(catalog, id))));
+      quantity *
+      (inside.reduce((all, { units }) => all + units, 0) || Number(matches(itemById(catalog, id))));
   }
   return sum;
 }
@@ -55,13 +60,13 @@ function unitsIn(catalog: Catalog, lines: readonly OrderLine[], matches: (item: 
  * Counts a customer's held and bought units of an item or product: all of them, and those taken since its purchase
  * limit began to apply.
  */
-function unitsOwned(model: Model, catalog: Catalog, goods: Goods, customer: string) {
+function countCustomerUnits(model: Model, catalog: Catalog, goods: ItemOrProduct, customer: string) {
   const owned = { all: 0, underLimit: 0 };
-  for (const { lines, takenAt } of purchasesOf(model, customer)) {
-    const belongs = (item: Item) => withProduct(item).includes(goods);
+  for (const { lines, takenAt } of purchasesByCustomer(model, customer)) {
+    const belongs = (item: Item) => itemAndItsProduct(item).includes(goods);
     const starts = (item: Item) => (goods === item ? [goods.limitedAt] : [goods.limitedAt, item.joinedAt]);
-    owned.all += unitsIn(catalog, lines, belongs);
-    owned.underLimit += unitsIn(
+    owned.all += countMatchingUnits(catalog, lines, belongs);
+    owned.underLimit += countMatchingUnits(
       catalog,
       lines,
       (item) => belongs(item) && starts(item).every((start) => start !== undefined && start <= takenAt),
@@ -74,7 +79,7 @@ function unitsOwned(model: Model, catalog: Catalog, goods: Goods, customer: stri
  * Returns whether the purchase may take units of this sale. If it needs a queue ticket and has a valid one, marks that
  * ticket as used.
  */
-function admit({ tick }: Model, sale: Sale, { how, command, purchase }: Taking): boolean {
+function consumeAdmission({ tick }: Model, sale: Sale, { how, command, purchase }: UnitAcquisition): boolean {
   if (how !== "a request") return purchase.sales.has(sale.id) || !(sale.hasQueue || sale.isPaused);
   const ticket = "admission" in command ? command.admission : undefined;
   if (ticket?.sale.join() !== sale.nonce.join() || !isSameName(purchase.customer, ticket.customer))
@@ -96,7 +101,7 @@ function isEvenExchange(
   { orders }: Model,
   catalog: Catalog,
   sale: Sale,
-  { command, added }: Taking,
+  { command, added }: UnitAcquisition,
 ): boolean {
   const returned = command.kind === "exchange" ? orders[command.order]?.lines[0] : undefined;
   if (returned === undefined) return false;
@@ -110,72 +115,72 @@ function isEvenExchange(
  * Returns an upper bound on the units that an exchange gives back, which is one unit of the order's first line or its
  * bundle components.
  */
-const unitsReturned = ({ orders }: Model, order: number): number =>
+const maxUnitsReturned = ({ orders }: Model, order: number): number =>
   orders[order]?.lines[0]?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 1;
 
-function* termsFaults(
+function* findTermsOfSaleFaults(
   model: Model,
   catalog: Catalog,
-  { how, command, purchase, added }: Taking,
+  { how, command, purchase, added }: UnitAcquisition,
 ): Iterable<string> {
   const { customer, lines } = purchase;
-  for (const item of added.map(({ id }) => itemOf(catalog, id))) {
+  for (const item of added.map(({ id }) => itemById(catalog, id))) {
     const hasPrice = added.some(({ id, priceMinor }) => id === item.id && priceMinor === item.priceMinor);
     if (!hasPrice && how !== "a late payment") yield `${how} got an outdated price`;
     const counted = added.flatMap(({ uses = [] }) => uses.filter(({ covered }) => covered));
-    if (coveredUses(catalog, item).some(({ id }) => !counted.some((use) => use.id === id)))
+    if (limitingComponents(catalog, item).some(({ id }) => !counted.some((use) => use.id === id)))
       yield `${how} took a bundle that its contents do not count`;
-    for (const goods of limitingGoods(catalog, item)) {
+    for (const goods of limitingItemsAndProducts(catalog, item)) {
       const { retired, hidden, availableFrom, availableUntil, maxPerOrder, maxPerCustomer } = goods.terms;
-      const units = unitsIn(catalog, lines, (each) => withProduct(each).includes(goods));
-      const isSwap = command.kind === "exchange" && units <= unitsReturned(model, command.order);
+      const units = countMatchingUnits(catalog, lines, (each) => itemAndItsProduct(each).includes(goods));
+      const isSwap = command.kind === "exchange" && units <= maxUnitsReturned(model, command.order);
       const isInTime =
         model.time >= (availableFrom ?? 0) && (isSwap || !(availableUntil && model.time >= availableUntil));
       const isHidden = hidden && how === "a request" && command.by?.buyer !== undefined;
-      if (!isInTime || ((retired || isHidden) && withProduct(item).includes(goods)))
+      if (!isInTime || ((retired || isHidden) && itemAndItsProduct(item).includes(goods)))
         yield `${how} took an item that is not for sale`;
       if (maxPerOrder && units > maxPerOrder) yield `${how} exceeded a limit per order`;
       if (
         maxPerCustomer &&
-        (!customer || unitsOwned(model, catalog, goods, customer).underLimit > maxPerCustomer)
+        (!customer || countCustomerUnits(model, catalog, goods, customer).underLimit > maxPerCustomer)
       )
         yield `${how} exceeded a limit per customer`;
     }
   }
 }
 
-export function* takingFaults(model: Model, taking: Taking): Iterable<string> {
+export function* findAcquisitionFaults(model: Model, taking: UnitAcquisition): Iterable<string> {
   const { how, added, purchase } = taking;
   const { catalog, former = catalog } = model;
   for (const sale of model.sales.values()) {
     const [was, is] = [former, catalog].map((each) =>
-      added.some(({ id }) => (each[id - 1] ?? itemOf(catalog, id)).sales.has(sale.id)),
+      added.some(({ id }) => (each[id - 1] ?? itemById(catalog, id)).sales.has(sale.id)),
     );
     // While an import is adding the item to the sale, the market may not require a ticket yet, so the ticket is not
     // marked as used below.
     if (!is) continue;
     if ([former, catalog].some((each) => isEvenExchange(model, each, sale, taking))) continue;
-    if (admit(model, was ? sale : structuredClone(sale), taking)) purchase.sales.add(sale.id);
+    if (consumeAdmission(model, was ? sale : structuredClone(sale), taking)) purchase.sales.add(sale.id);
     else if (was) yield `${how} took units of a sale without an admission`;
   }
   // Check a waiting-list offer against the new catalog only, even during an import, because an offer costs the customer
   // their place in the list.
-  if (how === "an offer") return yield* termsFaults(model, catalog, taking);
+  if (how === "an offer") return yield* findTermsOfSaleFaults(model, catalog, taking);
   for (const { id } of added) {
     const ofItem = { ...taking, added: added.filter((line) => line.id === id) };
-    yield* inBothCatalogs(model, (each) => termsFaults(model, each, ofItem));
+    yield* faultsInBothCatalogs(model, (each) => findTermsOfSaleFaults(model, each, ofItem));
   }
 }
 
 /** Checks that an order or new hold that was refused for a purchase limit would really have exceeded that limit. */
-export function* limitRefusalFaults(model: Model, command: Command): Iterable<string> {
+export function* findWrongLimitRefusal(model: Model, command: Command): Iterable<string> {
   if ((command.kind !== "place" && command.kind !== "hold") || model.former) return;
   const { catalog } = model;
-  const requested = new Map<Goods, number>();
+  const requested = new Map<ItemOrProduct, number>();
   for (const { item, quantity } of command.lines) {
-    const own = resolve(catalog, item);
-    for (const { id, units } of [{ id: own.id, units: 1 }, ...coveredUses(catalog, own)])
-      for (const goods of withProduct(itemOf(catalog, id)))
+    const own = resolveItemReference(catalog, item);
+    for (const { id, units } of [{ id: own.id, units: 1 }, ...limitingComponents(catalog, own)])
+      for (const goods of itemAndItsProduct(itemById(catalog, id)))
         requested.set(goods, (requested.get(goods) ?? 0) + quantity * units);
   }
   for (const [goods, units] of requested) {
@@ -183,7 +188,7 @@ export function* limitRefusalFaults(model: Model, command: Command): Iterable<st
     if (maxPerCustomer && goods.hasLostVariant) return;
     if (
       maxPerCustomer &&
-      units + unitsOwned(model, catalog, goods, command.customer ?? "").all > maxPerCustomer
+      units + countCustomerUnits(model, catalog, goods, command.customer ?? "").all > maxPerCustomer
     )
       return;
   }

@@ -5,10 +5,10 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import type { Hunt } from "../../lab/sim/mutant-hunt.test-support.ts";
+import type { HuntResult } from "../../lab/sim/mutant-hunt.test-support.ts";
 
-const hooks = new URL("../../lab/sim/hooks.ts", import.meta.url).href;
-const cluster = fileURLToPath(new URL("../cluster/run.ts", import.meta.url));
+const mutantHooksUrl = new URL("../../lab/sim/hooks.ts", import.meta.url).href;
+const clusterRunnerPath = fileURLToPath(new URL("../cluster/run.ts", import.meta.url));
 /** The time limit of one child process, because some deliberate bugs cause endless loops. */
 const limitMs = 300_000;
 
@@ -17,9 +17,15 @@ interface RunOutput {
 }
 
 /** Runs the Raft simulation with the mutant in a child process. Returns its output, even if it failed or timed out. */
-async function run(mutant: string, from: number, histories: number): Promise<string> {
+async function runSimulationWithMutant(mutant: string, from: number, histories: number): Promise<string> {
   const words = ["--seeds", `${histories}`, "--from", `${from}`, "--first"];
-  const flags = ["--disable-warning=ExperimentalWarning", "--import", hooks, cluster, ...words];
+  const flags = [
+    "--disable-warning=ExperimentalWarning",
+    "--import",
+    mutantHooksUrl,
+    clusterRunnerPath,
+    ...words,
+  ];
   const options = { env: { ...process.env, BAZAAR_SIM_MUTANT: mutant }, timeout: limitMs };
   try {
     return (await promisify(execFile)(process.execPath, flags, options)).stdout;
@@ -28,9 +34,9 @@ async function run(mutant: string, from: number, histories: number): Promise<str
   }
 }
 
-export async function huntInCluster(mutant: string, from: number, histories: number): Promise<Hunt> {
+export async function huntInCluster(mutant: string, from: number, histories: number): Promise<HuntResult> {
   const began = performance.now();
-  const said = await run(mutant, from, histories);
+  const said = await runSimulationWithMutant(mutant, from, histories);
   // Wall time approximates processor time, because one CPU-bound process runs at a time.
   const cpuSeconds = (performance.now() - began) / 1_000;
   const [, seed, by = ""] = /--seed (\d+) .*# (.*)$/m.exec(said) ?? [];

@@ -10,7 +10,7 @@
  * Exits with 3 if the control fails or a bug is not caught.
  */
 import { parseArgs } from "node:util";
-import { type Hunt, type HuntOptions, hunt } from "../../lab/sim/mutant-hunt.test-support.ts";
+import { type HuntOptions, type HuntResult, huntMutant } from "../../lab/sim/mutant-hunt.test-support.ts";
 import { mutantNamed, mutants } from "../../lab/sim/mutants.ts";
 import { huntInCluster } from "./cluster-hunt.ts";
 
@@ -39,12 +39,12 @@ const selectedMutants = values.only?.map(mutantNamed) ?? mutants.filter((_, i) =
 const nameWidth = Math.max(...selectedMutants.map(({ name }) => name.length));
 const ruleWidth = Math.max(...selectedMutants.map(({ rule }) => rule.length));
 
-interface Row extends Hunt {
+interface MutantResult extends HuntResult {
   readonly mutant: string;
   readonly rule: string;
 }
 
-function formatRow({ mutant, rule, seeds, caught, cpuSeconds }: Row): string {
+function formatRow({ mutant, rule, seeds, caught, cpuSeconds }: MutantResult): string {
   const columns = [
     mutant.padEnd(nameWidth),
     rule.padEnd(ruleWidth),
@@ -59,13 +59,15 @@ function median(numbers: readonly number[]): number {
   return numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? 0;
 }
 
-let sound = true;
-let control: Hunt | undefined;
+let controlPassed = true;
+let controlResult: HuntResult | undefined;
 if (Number(values.control) > 0 && part === 1) {
-  control = await hunt(undefined, { ...options, seeds: Number(values.control) });
-  sound = control.caught === undefined;
-  const what = sound ? "broke nothing" : `seed ${control.caught?.seed}: ${control.caught?.by}`;
-  if (!values.json) console.log(`the code as it is, ${control.seeds} seeds: ${what}\n`);
+  controlResult = await huntMutant(undefined, { ...options, seeds: Number(values.control) });
+  controlPassed = controlResult.caught === undefined;
+  const what = controlPassed
+    ? "broke nothing"
+    : `seed ${controlResult.caught?.seed}: ${controlResult.caught?.by}`;
+  if (!values.json) console.log(`the code as it is, ${controlResult.seeds} seeds: ${what}\n`);
 }
 if (!values.json) {
   const heads = [
@@ -77,29 +79,32 @@ if (!values.json) {
   ];
   console.log(heads.join("  "));
 }
-const rows: Row[] = [];
+const mutantResults: MutantResult[] = [];
 for (const { name, rule, file } of selectedMutants) {
   const inCluster = file.startsWith("replication/raft/")
     ? await huntInCluster(name, options.from, Number(values.histories))
     : undefined;
-  const found = inCluster?.caught === undefined ? await hunt(name, options) : inCluster;
-  const row: Row = { mutant: name, rule, ...found };
-  rows.push(row);
+  const found = inCluster?.caught === undefined ? await huntMutant(name, options) : inCluster;
+  const row: MutantResult = { mutant: name, rule, ...found };
+  mutantResults.push(row);
   if (!values.json) console.log(formatRow(row));
 }
-const seedsNeeded = rows.filter(({ caught }) => caught !== undefined).map(({ seeds }) => seeds);
+const seedsNeeded = mutantResults.filter(({ caught }) => caught !== undefined).map(({ seeds }) => seeds);
 const medianSeeds = median(seedsNeeded);
-if (values.json) console.log(JSON.stringify({ options, control, rows, medianSeeds }, undefined, 2));
+if (values.json)
+  console.log(
+    JSON.stringify({ options, control: controlResult, rows: mutantResults, medianSeeds }, undefined, 2),
+  );
 else {
   // Repeat the problem cases here, because `npm run prove` shows only the end of this output.
-  const doubtful = rows.filter(
+  const doubtful = mutantResults.filter(
     ({ caught }) => caught === undefined || caught.by.endsWith("ended its worker"),
   );
   if (doubtful.length > 0) console.log(`\nnot caught by a check:\n${doubtful.map(formatRow).join("\n")}`);
-  if (!sound) console.log(`\nthe code as it is failed: seed ${control?.caught?.seed}`);
+  if (!controlPassed) console.log(`\nthe code as it is failed: seed ${controlResult?.caught?.seed}`);
   const most = Math.max(0, ...seedsNeeded);
   console.log(
-    `\ncaught ${seedsNeeded.length} of ${rows.length}, median ${medianSeeds} seeds, at most ${most}`,
+    `\ncaught ${seedsNeeded.length} of ${mutantResults.length}, median ${medianSeeds} seeds, at most ${most}`,
   );
 }
-process.exitCode = sound && seedsNeeded.length === rows.length ? 0 : 3;
+process.exitCode = controlPassed && seedsNeeded.length === mutantResults.length ? 0 : 3;

@@ -23,36 +23,40 @@ import { marketState } from "../../src/market/state/market.ts";
 import { replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
 import { formatReplica } from "../../src/processes/replica/format-replica.ts";
 import { createCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
-import { open } from "../../src/replication/wal/model.test-support.ts";
+import { openTestWal } from "../../src/replication/wal/model.test-support.ts";
 import { nodeFiles } from "../../src/replication/wal/node-files.ts";
 import type { WriteAheadLog } from "../../src/replication/wal/write-ahead-log.ts";
-import { surveyOf, takeInventory } from "../../src/storage/archive/maintenance/inventory.ts";
+import { listArchiveInventory, surveyInventory } from "../../src/storage/archive/maintenance/inventory.ts";
 import { currentMetadataKey } from "../../src/storage/archive/maintenance/maintain-archive.ts";
-import { CopyOutput } from "../../src/storage/archive/objects/full-copy.ts";
+import { FullCopyWriter } from "../../src/storage/archive/objects/full-copy.ts";
 import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts";
 import { appendEntry, type ReplayedMarket } from "../../src/storage/archive/restore/replay.ts";
 import { Archiver, type ArchiverHost } from "../../src/storage/archive/shipping/archiver.ts";
-import { notesIn } from "../../src/storage/archive/shipping/local-notes.ts";
+import { openArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
 import { backUpFiles } from "../../src/storage/backup/back-up-files.ts";
 import type { BackupOutput } from "../../src/storage/backup/backup-writer.ts";
 import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
-import { loadKnownRows, readBatch } from "../../src/storage/store/entry-input.ts";
+import { loadRowsForEntries, readBatch } from "../../src/storage/store/entry-input.ts";
 
 const segmentBytes = 2_048;
-export const priceMinor = 1_000;
+export const seatPriceMinor = 1_000;
 
-export const seats: MarketDefinition = {
+export const seatsMarket: MarketDefinition = {
   name: "seats",
   resource: "seats",
   currency: "USD",
   sides: ["buy"],
   maxQuantity: 10,
   maxPerOrder: 10,
-  items: Array.from({ length: 100 }, (_, i) => ({ name: `seat ${i}`, priceMinor, quantity: 1 })),
+  items: Array.from({ length: 100 }, (_, i) => ({
+    name: `seat ${i}`,
+    priceMinor: seatPriceMinor,
+    quantity: 1,
+  })),
 };
 
 /** Returns a time that is later than everything before this call, and earlier than everything after it. */
-export async function nextMoment(): Promise<number> {
+export async function nextDistinctTimeMs(): Promise<number> {
   const moment = Date.now() + 1;
   while (Date.now() <= moment) await sleep(1);
   return moment;
@@ -69,10 +73,16 @@ export class BoxOffice {
   }
 
   static async create(data: string): Promise<void> {
-    await createCluster(data, seats, { orders: 1, secret: randomBytes(32).toString("hex") }, "embedded", {
-      format: (directory, identity) => formatReplica(directory, identity, segmentBytes),
-      writeBootstrapFile: () => assert.fail("the market is small"),
-    });
+    await createCluster(
+      data,
+      seatsMarket,
+      { orders: 1, secret: randomBytes(32).toString("hex") },
+      "embedded",
+      {
+        format: (directory, identity) => formatReplica(directory, identity, segmentBytes),
+        writeBootstrapFile: () => assert.fail("the market is small"),
+      },
+    );
   }
 
   /** Opens the market in a data directory, and replays the log entries that its database has not stored yet. */
@@ -84,7 +94,7 @@ export class BoxOffice {
       create: false,
       onFatal: assert.fail,
     });
-    const { wal, recovered } = await open(nodeFiles, join(directory, "log"), segmentBytes, identity);
+    const { wal, recovered } = await openTestWal(nodeFiles, join(directory, "log"), segmentBytes, identity);
     const state = { store, market, last: { index: stored.index, term: term(1) }, atMs: 0 };
     while (state.last.index < recovered.lastIndex) {
       const [entry] = (await wal.read(logIndex(state.last.index + 1), 1)) ?? [];
@@ -92,13 +102,14 @@ export class BoxOffice {
       await appendEntry(state, readBatch(entry.payload, entry.index));
     }
     const office = new BoxOffice(data, state, wal);
-    if (state.last.index === 0) await office.commit({ kind: "found", rules: latestRules, definition: seats });
+    if (state.last.index === 0)
+      await office.commit({ kind: "found", rules: latestRules, definition: seatsMarket });
     return office;
   }
 
   /** Applies the commands as one log entry, and writes it to the log. Returns whether the last command was accepted. */
   async commit(...commands: Command[]): Promise<boolean> {
-    const at = await nextMoment();
+    const at = await nextDistinctTimeMs();
     const replies = await appendEntry(this.#state, { at, commands });
     const entry = {
       ...this.#state.last,
@@ -115,12 +126,13 @@ export class BoxOffice {
     const batch = { at: Date.now(), commands };
     const copy = restoreMarket(marketState(this.#state.market));
     return (
-      apply(copy, batch, await loadKnownRows(this.#state, [{ batch }])).replies.at(-1)?.kind !== "refused"
+      apply(copy, batch, await loadRowsForEntries(this.#state, [{ batch }])).replies.at(-1)?.kind !==
+      "refused"
     );
   }
 
   /** Returns the number of every order, keyed by its reference, which is the name of its seat. */
-  async orders(): Promise<ReadonlyMap<string, number>> {
+  async orderNumbersBySeat(): Promise<ReadonlyMap<string, number>> {
     const { store, market } = this.#state;
     const states = await store.ordersNumbered(
       Array.from({ length: market.nextOrder }, (_, i) => orderNumber(i)),
@@ -131,7 +143,7 @@ export class BoxOffice {
   }
 
   /** Connects the market to its archive folder, as a replica does when it starts. */
-  async connect(location: string, objects: MarketObjects): Promise<void> {
+  async connectToArchive(location: string, objects: MarketObjects): Promise<void> {
     const state = this.#state;
     const log = {
       leadership: { leading: true },
@@ -146,7 +158,12 @@ export class BoxOffice {
       writtenByLeader: async () => [],
       warn: () => {},
     };
-    const ports = { objects, notes: notesIn(this.data), now: () => 0, runMaintenance: async () => {} };
+    const ports = {
+      objects,
+      notes: openArchiveNotes(this.data),
+      now: () => 0,
+      runMaintenance: async () => {},
+    };
     this.#archiver = new Archiver({ location, keepDays: 1 }, host, ports);
     await this.#archiver.shipper.poll();
   }
@@ -155,13 +172,14 @@ export class BoxOffice {
    * Ships the log to the archive, and adds a full copy of the market if the archive needs one or `wantsCopy` is set.
    * Returns whether the archive is now up to date.
    */
-  async archive(objects: MarketObjects, wantsCopy: boolean): Promise<boolean> {
+  async shipToArchive(objects: MarketObjects, wantsCopy: boolean): Promise<boolean> {
     const shipper = this.#archiver?.shipper;
     await shipper?.flush();
     if (!shipper?.isVerified || shipper.problem !== undefined) return false;
-    if (!wantsCopy && surveyOf(await takeInventory(objects), shipper.cursor).isRestorable) return true;
-    await objects.put(currentMetadataKey, Buffer.from(JSON.stringify({ market: seats.name })));
-    const output = new CopyOutput(objects);
+    if (!wantsCopy && surveyInventory(await listArchiveInventory(objects), shipper.cursor).isRestorable)
+      return true;
+    await objects.put(currentMetadataKey, Buffer.from(JSON.stringify({ market: seatsMarket.name })));
+    const output = new FullCopyWriter(objects);
     await this.backUp(output);
     await output.finish(this.#state.last.index);
     return true;

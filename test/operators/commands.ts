@@ -14,22 +14,26 @@ import {
 } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { compareWhileRunning } from "../../src/storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
-import { notesIn } from "../../src/storage/archive/shipping/local-notes.ts";
-import { seats } from "./box-office.ts";
+import { openArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
+import { seatsMarket } from "./box-office.ts";
 
-const quiet = (): void => {};
+const ignoreOutput = (): void => {};
 
 /**
  * Runs the startup check of `bazaar up`. Returns the message with which it refuses to start, or `undefined` if it would
  * start.
  */
-export async function refusalOf(
+export async function findStartupRefusal(
   data: string,
   location: string,
   ignored: readonly string[] = [],
 ): Promise<string | undefined> {
   try {
-    await guardStart({ data, location, name: seats.name, ignored }, readCluster(data, {}), quiet);
+    await guardStart(
+      { data, location, name: seatsMarket.name, ignored },
+      readCluster(data, {}),
+      ignoreOutput,
+    );
     return undefined;
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
@@ -38,14 +42,14 @@ export async function refusalOf(
 }
 
 /** Extracts the values for `--ignore-archived` that a startup refusal suggests. */
-export const overridesIn = (refusal = ""): readonly string[] =>
+export const extractSuggestedOverrides = (refusal = ""): readonly string[] =>
   refusal.match(/(?<=--ignore-archived )[\w@]+/g) ?? [];
 
-export const maintain = (data: string, location: string): Promise<void> =>
-  compareWhileRunning(openArchive(location, {}), location, notesIn(data), readOrigin(data));
+export const runArchiveComparison = (data: string, location: string): Promise<void> =>
+  compareWhileRunning(openArchive(location, {}), location, openArchiveNotes(data), readOrigin(data));
 
-export async function restore(path: string, data: string, untilMs?: number): Promise<void> {
-  const output = { say: quiet, print: quiet, progress: new RestoreProgress(quiet) };
+export async function runRestore(path: string, data: string, untilMs?: number): Promise<void> {
+  const output = { say: ignoreOutput, print: ignoreOutput, progress: new RestoreProgress(ignoreOutput) };
   const until = untilMs === undefined ? undefined : new Date(untilMs).toISOString();
   try {
     prepareForRestore(data);

@@ -10,7 +10,7 @@ import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { runHistory } from "./history.ts";
-import { World } from "./world.ts";
+import { OperatorWorld } from "./world.ts";
 
 reuseStoreThreads();
 
@@ -18,7 +18,7 @@ reuseStoreThreads();
  * Regression seeds: each exposed a bug in version 0.4. They only do so while the sequence of random draws stays the
  * same.
  */
-const keptSeeds = {
+const regressionSeeds = {
   snapshot: 11,
   oldDirectory: 24,
   unreadableFolder: 40,
@@ -28,9 +28,9 @@ const keptSeeds = {
 };
 const newSeeds = Array.from({ length: byDepth(1, 1, 100) }, (_, i) => testSeed + i);
 
-for (const seed of new Set([...byDepth([], [], Object.values(keptSeeds)), ...newSeeds])) {
+for (const seed of new Set([...byDepth([], [], Object.values(regressionSeeds)), ...newSeeds])) {
   test(`random copies, restores and restarts (seed ${seed}) never sell a seat twice, and \`up\` never refuses up-to-date data`, async (t) => {
-    const world = new World(temporaryDirectory(t));
+    const world = new OperatorWorld(temporaryDirectory(t));
     await runHistory(world, seed).catch((cause: unknown) => {
       const replay = `BAZAAR_TEST_SEED=${seed} BAZAAR_TEST_DEPTH=quick node --test test/operators/histories.test.ts`;
       throw new Error([cause, ...world.trace, `To replay it: ${replay}`].join("\n"), { cause });

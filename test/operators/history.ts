@@ -2,9 +2,9 @@
 import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
 import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
 import { orderActions } from "./ledger.ts";
-import type { Directory, Step, World } from "./world.ts";
+import type { DataDirectory, OperatorWorld, Step } from "./world.ts";
 
-const turns = 12;
+const restartsPerHistory = 12;
 const usualSteps: readonly Step[] = [
   "sold",
   "sold-and-held",
@@ -27,7 +27,7 @@ const allSteps: readonly Step[] = [
 const pick = <T>(random: Random, from: readonly T[]): T | undefined =>
   from[Math.floor(random() * from.length)];
 
-function drawSteps(random: Random): readonly Step[] {
+function randomSteps(random: Random): readonly Step[] {
   const steps = Array.from({ length: integerBetween(random, 0, 4) }, () => pick(random, allSteps) ?? "idle");
   return random() < 0.85 ? [...steps, "archive"] : steps;
 }
@@ -36,21 +36,23 @@ function drawSteps(random: Random): readonly Step[] {
  * Runs the operator actions of one seed. Throws at the first start that could repeat a sale, or that refuses up-to-date
  * data.
  */
-export async function runHistory(world: World, seed: number): Promise<void> {
+export async function runHistory(world: OperatorWorld, seed: number): Promise<void> {
   const random = seededRandom(seed);
-  let current = world.emptyVolume();
+  let current = world.addEmptyDirectory();
   await world.run(current, ["sold", "sold-and-held", "archive"]);
-  for (let turn = 0; turn < turns; turn++) {
+  for (let turn = 0; turn < restartsPerHistory; turn++) {
     if (random() < 0.35) world.copy(current);
     await disturbArchive(world, random);
-    current = (await start(world, random, (await drawDirectory(world, random)) ?? current)) ?? current;
+    current =
+      (await startOrHandleRefusal(world, random, (await pickDirectoryToStart(world, random)) ?? current)) ??
+      current;
   }
 }
 
-async function disturbArchive(world: World, random: Random): Promise<void> {
+async function disturbArchive(world: OperatorWorld, random: Random): Promise<void> {
   for (const folder of world.folders) {
     const draw = random();
-    if (draw < (folder.isHidden ? 0.6 : 0.08)) world.setHidden(folder, !folder.isHidden);
+    if (draw < (folder.isHidden ? 0.6 : 0.08)) world.setUnreadable(folder, !folder.isHidden);
     else if (draw > 0.92 && !folder.isHidden) await world.prune(folder);
   }
 }
@@ -59,7 +61,10 @@ async function disturbArchive(world: World, random: Random): Promise<void> {
  * Picks the data directory to start next: an old one, an empty one, or a newly restored one. Returns `undefined` to
  * restart the current one.
  */
-async function drawDirectory(world: World, random: Random): Promise<Directory | undefined> {
+async function pickDirectoryToStart(
+  world: OperatorWorld,
+  random: Random,
+): Promise<DataDirectory | undefined> {
   const folder = pick(
     random,
     world.folders.filter(({ isHidden }) => !isHidden),
@@ -67,14 +72,14 @@ async function drawDirectory(world: World, random: Random): Promise<Directory | 
   const backup = pick(random, world.backups);
   const draw = random();
   if (draw < 0.3) return pick(random, world.directories);
-  if (draw < 0.38) return world.emptyVolume();
+  if (draw < 0.38) return world.addEmptyDirectory();
   if (draw < 0.48) return backup && (await world.restore(backup));
   if (draw < 0.56) return folder && (await world.restore(folder));
   if (draw >= 0.7 || folder === undefined) return undefined;
   return await world.restore(folder, pick(random, folder.moments)).catch((error: unknown) => {
     // The chosen time falls into a gap in the archive, so the operator discards the half-restored directory.
     if (!(error instanceof CommandFailure && /cannot be restored beyond/.test(error.message))) throw error;
-    world.discardLast();
+    world.discardLastDirectory();
     return undefined;
   });
 }
@@ -83,15 +88,21 @@ async function drawDirectory(world: World, random: Random): Promise<Directory | 
  * Starts a data directory, and runs random steps on it. If `up` refuses, the operator gives up, overrides the refusal,
  * or restores as advised. Returns the directory that ran, if any.
  */
-async function start(world: World, random: Random, directory: Directory): Promise<Directory | undefined> {
-  const steps = drawSteps(random);
+async function startOrHandleRefusal(
+  world: OperatorWorld,
+  random: Random,
+  directory: DataDirectory,
+): Promise<DataDirectory | undefined> {
+  const steps = randomSteps(random);
   const refusal = await world.run(directory, steps);
   if (refusal === undefined) return directory;
   const draw = random();
   if (draw < 0.35) {
-    await world.override(directory, refusal, steps);
+    await world.overrideRefusal(directory, refusal, steps);
     return directory;
   }
   const named = world.folders.find(({ path }) => refusal.includes(`bazaar restore ${path} `));
-  return named && draw < 0.55 ? await start(world, random, await world.restore(named)) : undefined;
+  return named && draw < 0.55
+    ? await startOrHandleRefusal(world, random, await world.restore(named))
+    : undefined;
 }

@@ -3,17 +3,17 @@
  * ledger audits a market only by testing whether it would do any of these again. It shares no code with Bazaar's own
  * startup check against the archive.
  */
-import { named, order, underKey } from "../../src/app/fixture.test-support.ts";
+import { idempotencyKeyId, named, order } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
-import { type BoxOffice, priceMinor } from "./box-office.ts";
+import { type BoxOffice, seatPriceMinor } from "./box-office.ts";
 
 const holdLimits = { ticks: 600, ticksMax: 600, unitsMax: 1 };
-const partMinor = 400;
+const partialRefundMinor = 400;
 
 export const orderActions = ["shipped", "refunded", "cancelled", "returned"] as const;
 export type Action = "sold" | (typeof orderActions)[number];
 
-export interface Fact {
+export interface RealWorldEvent {
   readonly action: Action;
   readonly seat: string;
   readonly atMs: number;
@@ -21,15 +21,20 @@ export interface Fact {
 
 export interface Audit {
   /** The real-world events that the market has no record of. */
-  readonly lacking: ReadonlySet<Fact>;
+  readonly lacking: ReadonlySet<RealWorldEvent>;
   /** The real-world events that the market would carry out again. */
-  readonly repeatable: ReadonlySet<Fact>;
+  readonly repeatable: ReadonlySet<RealWorldEvent>;
 }
 
-let keys = 0;
+let nextKeyNumber = 0;
 
-function commandOf(action: Action, seat: string, number?: number, refundMinor = partMinor): Command {
-  const id = underKey(keys++);
+function buildActionCommand(
+  action: Action,
+  seat: string,
+  number?: number,
+  refundMinor = partialRefundMinor,
+): Command {
+  const id = idempotencyKeyId(nextKeyNumber++);
   const fields = {
     sold: { ...order(id, "buy", named(seat, 1)), reference: seat },
     shipped: { kind: "fulfill", order: number },
@@ -40,28 +45,34 @@ function commandOf(action: Action, seat: string, number?: number, refundMinor = 
   return { id, ...fields } as Command;
 }
 
-const holdOf = (seat: string) => ({
-  id: underKey(keys++),
+const holdFieldsForSeat = (seat: string) => ({
+  id: idempotencyKeyId(nextKeyNumber++),
   hold: [Number(seat.split(" ")[1]), 1, 1, 1] as const,
 });
-const releaseOf = (seat: string) => ({ kind: "release-hold", ...holdOf(seat) }) as Command;
+const buildReleaseCommand = (seat: string) =>
+  ({ kind: "release-hold", ...holdFieldsForSeat(seat) }) as Command;
 
 /**
  * Builds a command that a market accepts only if it has forgotten the event and would repeat it. For a refund, the
  * command asks for one cent more than is left.
  */
-function repetitionOf({ action, seat }: Fact, number: number | undefined): Command {
+function buildRepeatCommand({ action, seat }: RealWorldEvent, number: number | undefined): Command {
   // If the market lacks the order, selling the seat again would also ship it again.
-  if (number === undefined) return commandOf("sold", seat);
-  if (action === "sold" || action === "shipped") return commandOf(action, seat, number);
-  return commandOf("refunded", seat, number, action === "refunded" ? priceMinor - partMinor + 1 : 1);
+  if (number === undefined) return buildActionCommand("sold", seat);
+  if (action === "sold" || action === "shipped") return buildActionCommand(action, seat, number);
+  return buildActionCommand(
+    "refunded",
+    seat,
+    number,
+    action === "refunded" ? seatPriceMinor - partialRefundMinor + 1 : 1,
+  );
 }
 
 export class Ledger {
-  readonly facts: Fact[] = [];
+  readonly events: RealWorldEvent[] = [];
 
-  #has(seat: string, ...actions: Action[]): boolean {
-    return this.facts.some((fact) => fact.seat === seat && actions.includes(fact.action));
+  #hasEvent(seat: string, ...actions: Action[]): boolean {
+    return this.events.some((fact) => fact.seat === seat && actions.includes(fact.action));
   }
 
   /**
@@ -70,62 +81,62 @@ export class Ledger {
    * market that lacks this hold also lacks a sale.
    */
   async sell(office: BoxOffice, holdsNext = false): Promise<void> {
-    const count = this.facts.filter(({ action }) => action === "sold").length;
+    const count = this.events.filter(({ action }) => action === "sold").length;
     const [seat, next] = [`seat ${count}`, `seat ${count + 1}`];
     const hold = {
       kind: "hold",
-      ...holdOf(next),
+      ...holdFieldsForSeat(next),
       ...holdLimits,
       shape: "single",
       lines: [named(next, 1)],
     } as Command;
-    const confirm = { kind: "confirm-hold", ...holdOf(seat), reference: seat } as Command;
+    const confirm = { kind: "confirm-hold", ...holdFieldsForSeat(seat), reference: seat } as Command;
     const confirms = count % 2 === 0 && (await office.wouldAccept(confirm));
-    const purchase = confirms ? [confirm] : [releaseOf(seat), commandOf("sold", seat)];
+    const purchase = confirms ? [confirm] : [buildReleaseCommand(seat), buildActionCommand("sold", seat)];
     const item = { kind: "name", name: seat };
     const edit = {
       kind: "edit-item",
-      id: underKey(keys++),
+      id: idempotencyKeyId(nextKeyNumber++),
       item,
       terms: { requiresShipping: true },
     } as Command;
     if (await office.commit(edit, ...(holdsNext ? [hold] : []), ...purchase))
-      this.facts.push({ action: "sold", seat, atMs: Date.now() });
+      this.events.push({ action: "sold", seat, atMs: Date.now() });
   }
 
   /** Ships, refunds, cancels or returns the oldest order to which no copy of the market has done that yet. */
-  async change(office: BoxOffice, action: Action): Promise<void> {
+  async changeOldestOrder(office: BoxOffice, action: Action): Promise<void> {
     // Do not cancel or return an order if this market has forgotten one of its events, because later audits could then
     // no longer detect that.
     const lacking =
       action === "cancelled" || action === "returned" ? [...(await this.audit(office)).lacking] : [];
-    for (const [seat, number] of await office.orders()) {
-      if (this.#has(seat, action, "cancelled", "returned") || lacking.some((fact) => fact.seat === seat))
+    for (const [seat, number] of await office.orderNumbersBySeat()) {
+      if (this.#hasEvent(seat, action, "cancelled", "returned") || lacking.some((fact) => fact.seat === seat))
         continue;
-      if (action === "cancelled" && this.#has(seat, "shipped")) continue;
-      if (await office.commit(commandOf(action, seat, number)))
-        this.facts.push({ action, seat, atMs: Date.now() });
+      if (action === "cancelled" && this.#hasEvent(seat, "shipped")) continue;
+      if (await office.commit(buildActionCommand(action, seat, number)))
+        this.events.push({ action, seat, atMs: Date.now() });
       return;
     }
   }
 
   /** Ships the order of the most recently sold seat. */
   async shipNewest(office: BoxOffice): Promise<void> {
-    const [seat = "", number] = [...(await office.orders())].at(-1) ?? [];
-    if (await office.commit(commandOf("shipped", seat, number)))
-      this.facts.push({ action: "shipped", seat, atMs: Date.now() });
+    const [seat = "", number] = [...(await office.orderNumbersBySeat())].at(-1) ?? [];
+    if (await office.commit(buildActionCommand("shipped", seat, number)))
+      this.events.push({ action: "shipped", seat, atMs: Date.now() });
   }
 
   async audit(office: BoxOffice): Promise<Audit> {
-    const orders = await office.orders();
-    const [lacking, repeatable] = [new Set<Fact>(), new Set<Fact>()];
-    for (const fact of this.facts) {
+    const orders = await office.orderNumbersBySeat();
+    const [lacking, repeatable] = [new Set<RealWorldEvent>(), new Set<RealWorldEvent>()];
+    for (const fact of this.events) {
       const { action, seat } = fact;
       const number = orders.get(seat);
       const isWrong =
-        action === "sold" ? !this.#has(seat, "cancelled") : action === "shipped" || number !== undefined;
+        action === "sold" ? !this.#hasEvent(seat, "cancelled") : action === "shipped" || number !== undefined;
       // A hold only delays selling the seat twice, so it does not count as protection.
-      if (isWrong && (await office.wouldAccept(releaseOf(seat), repetitionOf(fact, number))))
+      if (isWrong && (await office.wouldAccept(buildReleaseCommand(seat), buildRepeatCommand(fact, number))))
         repeatable.add(fact);
       if (number === undefined || repeatable.has(fact)) lacking.add(fact);
     }

@@ -10,19 +10,19 @@ import { repairAdvice } from "../../src/cli/diagnosis/repair-advice.ts";
 import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { requireDatabase } from "../../src/cli/startup/database-guard.ts";
 import { present } from "../../src/lib/assert.ts";
-import { replicaLogs } from "../../src/processes/inspection/replica-logs.ts";
-import { CopyOutput } from "../../src/storage/archive/objects/full-copy.ts";
+import { listReplicaLogs } from "../../src/processes/inspection/replica-logs.ts";
+import { FullCopyWriter } from "../../src/storage/archive/objects/full-copy.ts";
 import { MemoryObjects } from "../../src/storage/archive/objects/objects.test-support.ts";
 import { backUpWithLog } from "../../src/storage/backup/back-up-with-log.ts";
 import { storeFile } from "../../src/storage/sqlite/file/damage.ts";
-import { clusterOf } from "../../src/ui/model/cluster.test-support.ts";
+import { makeClusterStatus } from "../../src/ui/model/cluster.test-support.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { BoxOffice } from "./box-office.ts";
-import { World } from "./world.ts";
+import { OperatorWorld } from "./world.ts";
 
 test("a single-replica market can be rescued when its log is compacted and its newest order is only in that log", async (t) => {
-  const world = new World(temporaryDirectory(t));
-  const market = world.emptyVolume();
+  const world = new OperatorWorld(temporaryDirectory(t));
+  const market = world.addEmptyDirectory();
   await world.run(market, ["sold", "archive", "compact"]);
   await world.run(market, ["sold", "crash"]);
   const data = market.path;
@@ -30,8 +30,8 @@ test("a single-replica market can be rescued when its log is compacted and its n
   await t.test(
     "backing up a replica whose disk is full, using another disk, saves the orders from both its database and its log",
     async () => {
-      const [log, otherDisk] = [present((await replicaLogs(data))[0], "the log"), temporaryDirectory(t)];
-      const output = new CopyOutput(new MemoryObjects());
+      const [log, otherDisk] = [present((await listReplicaLogs(data))[0], "the log"), temporaryDirectory(t)];
+      const output = new FullCopyWriter(new MemoryObjects());
       t.after(() => output.discard());
       const { orders } = await backUpWithLog(log, otherDisk, readOrigin(data), output, t.signal);
       assert.deepEqual([orders, globSync(join(otherDisk, "*"))], [2, []]);
@@ -41,7 +41,7 @@ test("a single-replica market can be rescued when its log is compacted and its n
   await t.test(
     "`check --deep` advises `repair` for a damaged replica if there are others, and a restore if it is the only one",
     async () => {
-      const three = clusterOf();
+      const three = makeClusterStatus();
       const one = { ...three, processes: three.processes.filter(({ name }) => name === "order-1") };
       const advice = async (cluster: typeof three) =>
         (await repairAdvice(data, cluster, ["order-1"]))
@@ -61,7 +61,7 @@ test("a single-replica market can be rescued when its log is compacted and its n
       await requireDatabase({ data, archive: world.archive }, true, (line) => said.push(line));
       assert.match(said.join("\n"), /is damaged.*Rebuilding the database/s);
       const office = await BoxOffice.open(data);
-      const orders = await office.orders();
+      const orders = await office.orderNumbersBySeat();
       await office.close();
       assert.deepEqual([...orders.keys()], ["seat 0", "seat 1"]);
     },

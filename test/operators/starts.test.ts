@@ -1,79 +1,79 @@
 /**
  * Tests how `bazaar up` compares a data directory with the backup archive: the messages and outcomes that the random
- * tests do not check. The `World` helper also verifies every start in this file.
+ * tests do not check. The `OperatorWorld` helper also verifies every start in this file.
  */
 import assert from "node:assert/strict";
 import { globSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { named, underKey } from "../../src/app/fixture.test-support.ts";
+import { idempotencyKeyId, named } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { autoRestore } from "../../src/cli/startup/auto-restore.ts";
 import { present } from "../../src/lib/assert.ts";
 import {
   acknowledgeWarnings,
-  forgetNotes,
-  notesIn,
-  standingWarnings,
+  deleteArchiveNotes,
+  openArchiveNotes,
+  readStandingWarnings,
   writeNote,
 } from "../../src/storage/archive/shipping/local-notes.ts";
 import { backdateArchive } from "../processes/archive.test-support.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
-import { BoxOffice, priceMinor, seats } from "./box-office.ts";
-import { maintain, overridesIn, refusalOf } from "./commands.ts";
-import { type Directory, World } from "./world.ts";
+import { BoxOffice, seatPriceMinor, seatsMarket } from "./box-office.ts";
+import { extractSuggestedOverrides, findStartupRefusal, runArchiveComparison } from "./commands.ts";
+import { type DataDirectory, OperatorWorld } from "./world.ts";
 
 /**
  * Creates a market with one order, a backup and an archive, and takes a snapshot (a plain copy) of its data directory.
  */
-async function begin(t: TestContext) {
-  const world = new World(temporaryDirectory(t));
-  const market = world.emptyVolume();
+async function setUpArchivedMarket(t: TestContext) {
+  const world = new OperatorWorld(temporaryDirectory(t));
+  const market = world.addEmptyDirectory();
   await world.run(market, ["sold", "back-up", "archive"]);
   const folder = present(world.folders[0], "its folder");
   const up = async (
-    { path }: Directory,
+    { path }: DataDirectory,
     ignored?: readonly string[],
     archive = world.archive,
-  ): Promise<string> => (await refusalOf(path, archive, ignored)) ?? "started";
+  ): Promise<string> => (await findStartupRefusal(path, archive, ignored)) ?? "started";
   return { world, market, folder, id: basename(folder.path), snapshot: world.copy(market), up };
 }
 
-const warningsOf = async ({ path }: Directory): Promise<string> =>
-  Array.from((await standingWarnings(notesIn(path))).values(), ({ title }) => title).join("\n");
+const readWarningTitles = async ({ path }: DataDirectory): Promise<string> =>
+  Array.from((await readStandingWarnings(openArchiveNotes(path))).values(), ({ title }) => title).join("\n");
 
-function damage(pattern: string): void {
+function truncateNewestFile(pattern: string): void {
   truncateSync(present(globSync(pattern).sort().at(-1), pattern), 5);
 }
 
 test("`up` refuses an old copy of a data directory that lacks archived orders, and an override covers only the orders known when it was printed", async (t) => {
-  const { world, market, id, snapshot, up } = await begin(t);
+  const { world, market, id, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "refunded", "archive"]);
   const refusal = await up(snapshot);
   assert.match(refusal, /2 orders and 1 shipment, refund or cancellation until 2\S+Z\n/);
   assert.equal(await up(snapshot, [id]), refusal);
   assert.equal(await up(snapshot, [], `${world.archive}-new`), refusal);
   const overridden = world.copy(snapshot);
-  assert.equal(await up(overridden, overridesIn(refusal)), "started");
+  assert.equal(await up(overridden, extractSuggestedOverrides(refusal)), "started");
   assert.equal(await up(overridden), "started");
   await world.run(market, ["sold", "archive"]);
-  assert.match(await up(snapshot, overridesIn(refusal)), /3 orders/);
+  assert.match(await up(snapshot, extractSuggestedOverrides(refusal)), /3 orders/);
 });
 
 test("`up` refuses a copy of a data directory that lacks an archived order, even if its own log has since grown longer and been compacted", async (t) => {
-  const { world, market, folder, snapshot, up } = await begin(t);
+  const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive"]);
-  world.setHidden(folder, true);
+  world.setUnreadable(folder, true);
   await world.run(snapshot, ["sold", "sold", "sold", "compact"]);
-  world.setHidden(folder, false);
+  world.setUnreadable(folder, false);
   const refusal = await up(snapshot);
   assert.match(refusal, / 1 order until/);
-  await world.override(snapshot, refusal, ["sold", "full-copy"]);
+  await world.overrideRefusal(snapshot, refusal, ["sold", "full-copy"]);
   assert.equal(folder.facts.length, 2, "nothing was written into the folder");
 });
 
 test("`up` refuses a data directory that lacks an archived active hold, but accepts it once that hold has been released", async (t) => {
-  const { world, market, snapshot, up } = await begin(t);
+  const { world, market, snapshot, up } = await setUpArchivedMarket(t);
   const commit = async (command: object): Promise<void> => {
     const office = await BoxOffice.open(market.path);
     try {
@@ -86,7 +86,7 @@ test("`up` refuses a data directory that lacks an archived active hold, but acce
   const hold = [1, 2, 3, 4];
   await commit({
     kind: "hold",
-    id: underKey(1e6),
+    id: idempotencyKeyId(1e6),
     hold,
     shape: "single",
     lines: [named("seat 99", 1)],
@@ -95,44 +95,44 @@ test("`up` refuses a data directory that lacks an archived active hold, but acce
     unitsMax: 1,
   });
   assert.match(await up(snapshot), / 1 open hold until/);
-  await commit({ kind: "release-hold", id: underKey(1e6 + 1), hold });
+  await commit({ kind: "release-hold", id: idempotencyKeyId(1e6 + 1), hold });
   assert.equal(await up(snapshot), "started");
 });
 
 test("if the archive is damaged, `up` still refuses an outdated data directory, and starts an up-to-date one", async (t) => {
-  const { world, market, folder, snapshot, up } = await begin(t);
+  const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "back-up", "archive"]);
   const restored = await world.restore(present(world.backups[1], "the backup"));
   for (const pattern of ["log/*/*/*", "copies/*/part-*"]) {
-    damage(join(folder.path, pattern));
+    truncateNewestFile(join(folder.path, pattern));
     const refusal = await up(snapshot);
     assert.match(refusal, /an unknown number of orders/);
     assert.match(refusal, pattern.startsWith("log") ? /run `bazaar restore/ : /`restore` cannot recover/);
     assert.deepEqual([await up(market), await up(restored)], ["started", "started"]);
-    assert.match(await warningsOf(restored), /was not checked/);
+    assert.match(await readWarningTitles(restored), /was not checked/);
   }
 });
 
 test("if the archive's newest full copy is damaged, `up` uses an older one to count the orders that a data directory lacks", async (t) => {
-  const { world, market, folder, snapshot, up } = await begin(t);
+  const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "full-copy"]);
-  damage(join(folder.path, "copies/*/part-*"));
+  truncateNewestFile(join(folder.path, "copies/*/part-*"));
   assert.match(await up(snapshot), / {2}1 order until \S+\n/);
   assert.deepEqual(globSync(join(snapshot.path, "*.tmp")), []);
 });
 
 test("after a market's archive folder is deleted, `up` still detects outdated data from the folder of a market that was restored from it", async (t) => {
-  const { world, market, folder, snapshot, up } = await begin(t);
+  const { world, market, folder, snapshot, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive", "refunded", "archive"]);
   await world.run(await world.restore(folder, folder.moments[1]), ["archive"]);
   rmSync(folder.path, { recursive: true });
   assert.match(await up(snapshot), /1 order and 1 shipment, refund or cancellation/);
   assert.equal(await up(market), "started");
-  assert.match(await warningsOf(market), /has a newer restore/);
+  assert.match(await readWarningTitles(market), /has a newer restore/);
 });
 
 test("`up` accepts a market that was restored to an earlier time, until the original market archives a new order", async (t) => {
-  const { world, market, folder, up } = await begin(t);
+  const { world, market, folder, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);
   await world.run(market, ["idle", "archive"]);
@@ -142,37 +142,37 @@ test("`up` accepts a market that was restored to an earlier time, until the orig
 });
 
 test("acknowledging the warning about an unreadable archive folder does not excuse the orders found in it once it is readable again", async (t) => {
-  const { world, folder, up } = await begin(t);
-  world.setHidden(folder, true);
-  const created = world.emptyVolume();
+  const { world, folder, up } = await setUpArchivedMarket(t);
+  world.setUnreadable(folder, true);
+  const created = world.addEmptyDirectory();
   await world.run(created, ["archive"]);
-  assert.match(await warningsOf(created), /was not checked/);
-  await acknowledgeWarnings(notesIn(created.path));
-  await maintain(created.path, world.archive);
-  assert.deepEqual([await up(created), await warningsOf(created)], ["started", ""]);
-  world.setHidden(folder, false);
+  assert.match(await readWarningTitles(created), /was not checked/);
+  await acknowledgeWarnings(openArchiveNotes(created.path));
+  await runArchiveComparison(created.path, world.archive);
+  assert.deepEqual([await up(created), await readWarningTitles(created)], ["started", ""]);
+  world.setUnreadable(folder, false);
   assert.match(await up(created), /1 order until/);
-  await maintain(created.path, world.archive);
-  assert.match(await warningsOf(created), /^has sales that this market lacks.*$/);
-  await acknowledgeWarnings(notesIn(created.path));
-  await maintain(created.path, world.archive);
-  assert.deepEqual([await up(created), await warningsOf(created)], ["started", ""]);
+  await runArchiveComparison(created.path, world.archive);
+  assert.match(await readWarningTitles(created), /^has sales that this market lacks.*$/);
+  await acknowledgeWarnings(openArchiveNotes(created.path));
+  await runArchiveComparison(created.path, world.archive);
+  assert.deepEqual([await up(created), await readWarningTitles(created)], ["started", ""]);
   assert.equal(await up(await world.restore(present(world.folders[1], "its folder"))), "started");
 });
 
 test("--auto-restore does not import a cancellation made in a trial restore whose archive folder the operator chose to ignore", async (t) => {
-  const { world, folder, up } = await begin(t);
+  const { world, folder, up } = await setUpArchivedMarket(t);
   await world.run(await world.restore(folder), ["cancelled", "archive"]);
   const trial = basename(present(world.folders[1], "its folder").path);
   backdateArchive(world.archive);
   for (const ignored of [[trial, "no id"], [`${trial}@99`]]) {
-    const restored = world.emptyVolume();
-    const start = { data: restored.path, location: world.archive, name: seats.name, ignored };
+    const restored = world.addEmptyDirectory();
+    const start = { data: restored.path, location: world.archive, name: seatsMarket.name, ignored };
     await autoRestore(start, { log: { engine: "embedded" }, host: undefined, orders: "1" }, () => {});
     assert.equal(await up(restored, ignored), "started");
     const office = await BoxOffice.open(restored.path);
     try {
-      const refund = { kind: "refund", id: underKey(1e6), order: 0, refundMinor: priceMinor };
+      const refund = { kind: "refund", id: idempotencyKeyId(1e6), order: 0, refundMinor: seatPriceMinor };
       assert.ok(await office.wouldAccept(refund as Command), "the order is still paid");
     } finally {
       await office.close();
@@ -181,30 +181,30 @@ test("--auto-restore does not import a cancellation made in a trial restore whos
 });
 
 test("`up` warns at every start while the archive is missing, even after an acknowledgement, until the archive is back", async (t) => {
-  const { world, market, up } = await begin(t);
+  const { world, market, up } = await setUpArchivedMarket(t);
   writeFileSync(join(market.path, "archive"), world.archive);
   renameSync(world.archive, `${world.archive}-away`);
   await up(market);
-  assert.equal((await acknowledgeWarnings(notesIn(market.path))).length, 1);
+  assert.equal((await acknowledgeWarnings(openArchiveNotes(market.path))).length, 1);
   assert.equal(await up(market), "started");
-  assert.match(await warningsOf(market), /was not checked/);
+  assert.match(await readWarningTitles(market), /was not checked/);
   renameSync(`${world.archive}-away`, world.archive);
-  await maintain(market.path, world.archive);
-  assert.equal(await warningsOf(market), "");
+  await runArchiveComparison(market.path, world.archive);
+  assert.equal(await readWarningTitles(market), "");
 });
 
 test("`up` still honours a point-in-time restore or an --ignore-archived override that was recorded by version 0.4", async (t) => {
-  const { world, market, folder, id, up } = await begin(t);
+  const { world, market, folder, id, up } = await setUpArchivedMarket(t);
   await world.run(market, ["sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);
   const file = join(rewound.path, "cluster.json");
   const withoutNewFields = (key: string, value: unknown) =>
     /^(accepted|carriedThrough)$/.test(key) ? undefined : value;
   writeFileSync(file, JSON.stringify(JSON.parse(readFileSync(file, "utf8"), withoutNewFields)));
-  const created = world.emptyVolume();
-  await world.override(created, await up(created), []);
-  await forgetNotes(created.path);
-  await writeNote(notesIn(created.path), "creation.json", { atMs: Date.now(), checked: [id] });
+  const created = world.addEmptyDirectory();
+  await world.overrideRefusal(created, await up(created), []);
+  await deleteArchiveNotes(created.path);
+  await writeNote(openArchiveNotes(created.path), "creation.json", { atMs: Date.now(), checked: [id] });
   assert.deepEqual([await up(rewound), await up(created)], ["started", "started"]);
   await world.run(market, ["sold", "archive"]);
   for (const directory of [rewound, created]) assert.match(await up(directory), /was not started/);

@@ -8,37 +8,42 @@ import { basename, join } from "node:path";
 import { tick } from "../../src/app/fixture.test-support.ts";
 import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { containsCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
-import { takeInventory } from "../../src/storage/archive/maintenance/inventory.ts";
+import { listArchiveInventory } from "../../src/storage/archive/maintenance/inventory.ts";
 import { deleteCopy } from "../../src/storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { type MarketObjects, objectsInFolder } from "../../src/storage/archive/objects/objects.ts";
-import { notesIn, standingWarnings } from "../../src/storage/archive/shipping/local-notes.ts";
+import { openArchiveNotes, readStandingWarnings } from "../../src/storage/archive/shipping/local-notes.ts";
 import { openFileOutput } from "../../src/storage/backup/output.ts";
-import { BoxOffice, nextMoment } from "./box-office.ts";
-import { maintain, overridesIn, refusalOf, restore } from "./commands.ts";
-import { type Action, type Fact, Ledger } from "./ledger.ts";
+import { BoxOffice, nextDistinctTimeMs } from "./box-office.ts";
+import {
+  extractSuggestedOverrides,
+  findStartupRefusal,
+  runArchiveComparison,
+  runRestore,
+} from "./commands.ts";
+import { type Action, Ledger, type RealWorldEvent } from "./ledger.ts";
 
 /** A data directory, a backup file, or a market's folder in the archive. */
-export interface Source {
+export interface RestoreSource {
   readonly path: string;
   /**
    * The real-world events, such as sales, whose loss the operator has accepted. All copies of one market share this
    * set.
    */
-  readonly excused: Set<Fact>;
+  readonly excused: Set<RealWorldEvent>;
 }
 
-export interface Directory extends Source {
+export interface DataDirectory extends RestoreSource {
   /**
    * For each archive folder, the events that the operator has explicitly chosen to drop. `up` must not refuse to start
    * because of them.
    */
-  readonly chosen: Map<Folder, readonly Fact[]>;
+  readonly chosen: Map<ArchiveFolder, readonly RealWorldEvent[]>;
 }
 
-export interface Folder extends Source {
+export interface ArchiveFolder extends RestoreSource {
   readonly objects: MarketObjects;
-  facts: readonly Fact[];
+  facts: readonly RealWorldEvent[];
   /** The times to which a market can be restored from this archive folder. */
   moments: number[];
   isHidden: boolean;
@@ -64,7 +69,7 @@ export type Step =
  * If the steps include a crash or lost writes, saves the affected files, and returns a function that puts them back to
  * simulate the loss.
  */
-function prepareDamage(data: string, steps: readonly Step[]): (() => void) | undefined {
+function prepareWriteLoss(data: string, steps: readonly Step[]): (() => void) | undefined {
   if (!steps.includes("crash") && !steps.includes("lose-writes")) return undefined;
   const [replica, saved] = [join(data, "order-1"), `${data}.saved`];
   const pattern = join(replica, steps.includes("lose-writes") ? "*" : "orders.sqlite*");
@@ -77,10 +82,10 @@ function prepareDamage(data: string, steps: readonly Step[]): (() => void) | und
   };
 }
 
-export class World {
-  readonly directories: Directory[] = [];
-  readonly backups: Source[] = [];
-  readonly folders: Folder[] = [];
+export class OperatorWorld {
+  readonly directories: DataDirectory[] = [];
+  readonly backups: RestoreSource[] = [];
+  readonly folders: ArchiveFolder[] = [];
   readonly trace: string[] = [];
   readonly archive: string;
   readonly #root: string;
@@ -92,7 +97,11 @@ export class World {
     mkdirSync(this.archive);
   }
 
-  #add(what: string, excused: Set<Fact>, chosen: Directory["chosen"] = new Map()): Directory {
+  #addDirectory(
+    what: string,
+    excused: Set<RealWorldEvent>,
+    chosen: DataDirectory["chosen"] = new Map(),
+  ): DataDirectory {
     const directory = { path: join(this.#root, `data-${this.directories.length}`), excused, chosen };
     mkdirSync(directory.path);
     this.directories.push(directory);
@@ -100,16 +109,16 @@ export class World {
     return directory;
   }
 
-  discardLast(): void {
+  discardLastDirectory(): void {
     for (const { path } of this.directories.splice(-1)) rmSync(path, { recursive: true });
   }
 
-  emptyVolume(): Directory {
-    return this.#add("empty", new Set());
+  addEmptyDirectory(): DataDirectory {
+    return this.#addDirectory("empty", new Set());
   }
 
-  copy({ path, excused, chosen }: Directory): Directory {
-    const copy = this.#add(
+  copy({ path, excused, chosen }: DataDirectory): DataDirectory {
+    const copy = this.#addDirectory(
       `a copy of ${basename(path)}`,
       containsCluster(path) ? excused : new Set(),
       new Map(chosen),
@@ -122,16 +131,16 @@ export class World {
    * Restores a backup or archive folder into a new data directory. With `untilMs`, later sales may be lost, but no
    * shipment or refund.
    */
-  async restore(source: Source | Folder, untilMs?: number): Promise<Directory> {
-    const dropped = this.#ledger.facts.filter(
+  async restore(source: RestoreSource | ArchiveFolder, untilMs?: number): Promise<DataDirectory> {
+    const dropped = this.#ledger.events.filter(
       ({ action, atMs }) => action === "sold" && atMs > (untilMs ?? atMs),
     );
-    const directory = this.#add(
+    const directory = this.#addDirectory(
       `restored from ${basename(source.path)}${untilMs === undefined ? "" : ` with --until ${untilMs}`}`,
       new Set([...source.excused, ...dropped]),
       new Map("facts" in source ? [[source, source.facts]] : []),
     );
-    await restore(source.path, directory.path, untilMs);
+    await runRestore(source.path, directory.path, untilMs);
     return directory;
   }
 
@@ -139,7 +148,7 @@ export class World {
    * Makes an archive folder unreadable, or readable again. Its files are replaced by symlinks to themselves, so that
    * reading fails even for root.
    */
-  setHidden(folder: Folder, isHidden: boolean): void {
+  setUnreadable(folder: ArchiveFolder, isHidden: boolean): void {
     const { path } = folder;
     this.trace.push(`${basename(path)} becomes ${isHidden ? "unreadable" : "readable"}`);
     folder.isHidden = isHidden;
@@ -157,10 +166,10 @@ export class World {
    * Deletes all but the newest full copy and the log after it from an archive folder, as when the retention period
    * ends.
    */
-  async prune(folder: Folder): Promise<void> {
+  async prune(folder: ArchiveFolder): Promise<void> {
     const { objects, path } = folder;
     this.trace.push(`${basename(path)} is pruned`);
-    const { copies, segments } = await takeInventory(objects);
+    const { copies, segments } = await listArchiveInventory(objects);
     const { index = 0, atMs = 0 } = copies.at(-1) ?? {};
     for (const copy of copies.slice(0, -1)) await deleteCopy(objects, copy);
     for (const { key, last } of segments.slice(0, -1)) if (last <= index) await objects.delete(key);
@@ -171,31 +180,31 @@ export class World {
    * Starts the market in a data directory, runs the steps, and stops it. If `up` refuses to start, returns its message.
    */
   async run(
-    directory: Directory,
+    directory: DataDirectory,
     steps: readonly Step[],
     ignored: readonly string[] = [],
   ): Promise<string | undefined> {
     const { path } = directory;
-    const refusal = await refusalOf(path, this.archive, ignored);
+    const refusal = await findStartupRefusal(path, this.archive, ignored);
     this.trace.push(`${[basename(path), ...ignored].join(" ignoring ")}: ${refusal ?? steps.join(", ")}`);
     if (!containsCluster(path)) {
       if (refusal === undefined) await BoxOffice.create(path);
       else {
-        this.#judgeRefusal(directory, new Set(this.#ledger.facts));
+        this.#assertRefusalJustified(directory, new Set(this.#ledger.events));
         return refusal;
       }
     }
-    const putBack = prepareDamage(path, steps);
+    const putBack = prepareWriteLoss(path, steps);
     // Skip compaction if the database will lose its writes, because a real replica compacts only entries that are
     // safely stored.
     const possible = putBack === undefined ? steps : steps.filter((step) => step !== "compact");
     const office = await BoxOffice.open(path);
     try {
       const { lacking, repeatable } = await this.#ledger.audit(office);
-      if (refusal !== undefined) this.#judgeRefusal(directory, lacking);
+      if (refusal !== undefined) this.#assertRefusalJustified(directory, lacking);
       else {
-        await this.#judgeStart(directory, repeatable);
-        await this.#trade(office, directory, possible);
+        await this.#assertStartIsSafe(directory, repeatable);
+        await this.#runSteps(office, directory, possible);
       }
     } finally {
       await office.close();
@@ -205,7 +214,7 @@ export class World {
   }
 
   /** Starts a market despite a refusal, using the `--ignore-archived` flags that the refusal suggested. */
-  async override(directory: Directory, refusal: string, steps: readonly Step[]): Promise<void> {
+  async overrideRefusal(directory: DataDirectory, refusal: string, steps: readonly Step[]): Promise<void> {
     const own = containsCluster(directory.path) && readOrigin(directory.path).cluster;
     for (const folder of this.folders.filter(({ path }) => refusal.includes(path))) {
       for (const fact of folder.facts) directory.excused.add(fact);
@@ -213,10 +222,14 @@ export class World {
       // copy of the market writes there.
       if (basename(folder.path) !== own) directory.chosen.set(folder, folder.facts);
     }
-    assert.equal(await this.run(directory, steps, overridesIn(refusal)), undefined, "the printed flags work");
+    assert.equal(
+      await this.run(directory, steps, extractSuggestedOverrides(refusal)),
+      undefined,
+      "the printed flags work",
+    );
   }
 
-  #judgeRefusal({ chosen }: Directory, lacking: ReadonlySet<Fact>): void {
+  #assertRefusalJustified({ chosen }: DataDirectory, lacking: ReadonlySet<RealWorldEvent>): void {
     const isOutdated = this.folders.some(
       (folder) =>
         !folder.isHidden &&
@@ -225,8 +238,11 @@ export class World {
     assert.ok(isOutdated, "current data is refused");
   }
 
-  async #judgeStart({ path, excused }: Directory, repeatable: ReadonlySet<Fact>): Promise<void> {
-    const warnings = JSON.stringify([...(await standingWarnings(notesIn(path)))]);
+  async #assertStartIsSafe(
+    { path, excused }: DataDirectory,
+    repeatable: ReadonlySet<RealWorldEvent>,
+  ): Promise<void> {
+    const warnings = JSON.stringify([...(await readStandingWarnings(openArchiveNotes(path)))]);
     for (const folder of this.folders) {
       if (folder.isHidden && warnings.includes(folder.path)) continue;
       const fact = folder.facts.find((each) => repeatable.has(each) && !excused.has(each));
@@ -235,7 +251,7 @@ export class World {
     }
   }
 
-  async #trade(office: BoxOffice, { excused }: Directory, steps: readonly Step[]): Promise<void> {
+  async #runSteps(office: BoxOffice, { excused }: DataDirectory, steps: readonly Step[]): Promise<void> {
     const { cluster } = readOrigin(office.data);
     const path = join(this.archive, cluster);
     const objects = objectsInFolder(openArchive(this.archive, {}), `${cluster}/`);
@@ -247,15 +263,15 @@ export class World {
       moments: [],
       isHidden: false,
     };
-    await office.connect(this.archive, objects);
+    await office.connectToArchive(this.archive, objects);
     for (const step of steps)
-      if (step !== "crash" && step !== "lose-writes") await this.#take(step, office, folder);
+      if (step !== "crash" && step !== "lose-writes") await this.#runStep(step, office, folder);
   }
 
-  async #take(
+  async #runStep(
     step: Exclude<Step, "crash" | "lose-writes">,
     office: BoxOffice,
-    folder: Folder,
+    folder: ArchiveFolder,
   ): Promise<unknown> {
     switch (step) {
       case "sold":
@@ -272,8 +288,8 @@ export class World {
       case "archive":
       case "full-copy":
         return (
-          (await office.archive(folder.objects, step === "full-copy")) &&
-          (await this.#archived(office, folder))
+          (await office.shipToArchive(folder.objects, step === "full-copy")) &&
+          (await this.#recordArchivedEvents(office, folder))
         );
       case "back-up": {
         const path = join(this.#root, `backup-${this.backups.length}`);
@@ -283,16 +299,16 @@ export class World {
         return await output.finish();
       }
       default:
-        return await this.#ledger.change(office, step);
+        return await this.#ledger.changeOldestOrder(office, step);
     }
   }
 
-  async #archived(office: BoxOffice, folder: Folder): Promise<void> {
+  async #recordArchivedEvents(office: BoxOffice, folder: ArchiveFolder): Promise<void> {
     const { lacking } = await this.#ledger.audit(office);
     assert.ok(!folder.facts.some((fact) => lacking.has(fact)), "another history was written over the folder");
-    folder.facts = this.#ledger.facts.filter((fact) => !lacking.has(fact));
-    folder.moments.push(await nextMoment());
+    folder.facts = this.#ledger.events.filter((fact) => !lacking.has(fact));
+    folder.moments.push(await nextDistinctTimeMs());
     if (!this.folders.includes(folder)) this.folders.push(folder);
-    await maintain(office.data, this.archive);
+    await runArchiveComparison(office.data, this.archive);
   }
 }

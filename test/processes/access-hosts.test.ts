@@ -7,17 +7,17 @@ import { present } from "../../src/lib/assert.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import {
   addKey,
-  assertOnlyValid,
-  holdOutcome,
-  invalidTokens,
-  outcome,
+  assertOnlyValidTokenAccepted,
+  makeInvalidTokens,
+  statusAndReason,
   stdoutOf,
+  tryHoldWithToken,
 } from "./access.test-support.ts";
-import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
+import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
 import { cleanUp } from "./market.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
-const warning = /The market is open, and other machines can reach it/g;
+const openMarketWarning = /The market is open, and other machines can reach it/g;
 
 test("three hosts refuse anonymous callers and invalid tokens, even when the leader's host is gone", {
   skip,
@@ -28,21 +28,21 @@ test("three hosts refuse anonymous callers and invalid tokens, even when the lea
   const log = `etcd://${endpoint?.host}:${endpoint?.port}`;
   // `127.1` is loopback, but `bazaar up` does not recognise that spelling, and so behaves as on a public address.
   const words = ["--host", "127.1"];
-  const a = await firstHost(t, log, { words: [...words, "--access", "shop"] });
-  const join = (name: string) => joinMarket(t, name, log, secretOf(a), { words });
+  const a = await startFirstHost(t, log, { words: [...words, "--access", "shop"] });
+  const join = (name: string) => joinMarket(t, name, log, readMarketSecret(a), { words });
   const [b, c] = await Promise.all([join("b"), join("c")]);
   const hosts = [a, b, c];
   const [valid, revoked] = await Promise.all([addKey(b, "new"), addKey(c, "old")]);
-  for (const { url, said } of hosts) {
+  for (const { url, supervisorOutput: said } of hosts) {
     assert.match(said, /^access +shop: /m);
-    assert.doesNotMatch(said, warning);
+    assert.doesNotMatch(said, openMarketWarning);
     const order = await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } });
-    assert.equal(outcome(order), "401 unauthorized");
-    assert.equal(await holdOutcome(url, revoked.secret), "200");
+    assert.equal(statusAndReason(order), "401 unauthorized");
+    assert.equal(await tryHoldWithToken(url, revoked.secret), "200");
   }
-  const tokens = await invalidTokens(valid, revoked);
+  const tokens = await makeInvalidTokens(valid, revoked);
   await stdoutOf(b, "key", "revoke", `${revoked.id}`);
-  await assertOnlyValid(
+  await assertOnlyValidTokenAccepted(
     hosts.map(({ url }) => url),
     valid,
     tokens,
@@ -57,7 +57,7 @@ test("three hosts refuse anonymous callers and invalid tokens, even when the lea
   leading.supervisor.kill("SIGKILL");
   await leading.exited;
   const others = hosts.filter((host) => host !== leading);
-  await assertOnlyValid(
+  await assertOnlyValidTokenAccepted(
     others.map(({ url }) => url),
     valid,
     tokens,
@@ -65,7 +65,12 @@ test("three hosts refuse anonymous callers and invalid tokens, even when the lea
 
   const survivor = present(others[0], "another host");
   await stdoutOf(survivor, "access", "open");
-  await eventually("each host to warn", () => others.every(({ said }) => said.match(warning) !== null));
-  for (const text of [await stdoutOf(survivor, "status"), ...others.map(({ said }) => said)])
-    assert.equal(text.match(warning)?.length, 1, text);
+  await eventually("each host to warn", () =>
+    others.every(({ supervisorOutput: said }) => said.match(openMarketWarning) !== null),
+  );
+  for (const text of [
+    await stdoutOf(survivor, "status"),
+    ...others.map(({ supervisorOutput: said }) => said),
+  ])
+    assert.equal(text.match(openMarketWarning)?.length, 1, text);
 });

@@ -12,7 +12,7 @@ test("with JSON output and the access log on, each request's log line has its re
   });
   t.after(() => market.close());
   const records = (): Record<string, unknown>[] =>
-    market.said
+    market.supervisorOutput
       .split("\n")
       .slice(0, -1)
       .map((line) => JSON.parse(line));
@@ -37,5 +37,5 @@ test("with JSON output and the access log on, each request's log line has its re
   assert.ok(records().some(({ process, state }) => process === "order-1" && state === "leader"));
   assert.equal(records().at(-1)?.event, "stopped");
   // No secret or customer name may be logged. `/#` would appear in the console's URL, just before its token.
-  assert.doesNotMatch(market.said, /sesame|zoe|bzk_|\/#/);
+  assert.doesNotMatch(market.supervisorOutput, /sesame|zoe|bzk_|\/#/);
 });

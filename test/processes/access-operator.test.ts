@@ -6,21 +6,21 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { call, dataOf, type Request } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
-import { bazaar, entry, outputOf } from "../../lab/harness/processes.ts";
+import { bazaar, bazaarScriptPath, collectOutput } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { addKey, holdOutcome, outcome, stdoutOf } from "./access.test-support.ts";
+import { addKey, statusAndReason, stdoutOf, tryHoldWithToken } from "./access.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 
-const small = { orders: 1, catalogs: 0 };
+const smallMarketOptions = { orders: 1, catalogs: 0 };
 
 /**
  * Starts `bazaar console` with all permissions. Returns a function that sends API requests to it, as the browser would.
  */
 async function openConsole(t: TestContext, { data }: Market) {
   const words = ["console", "--control", "--lab", "--port", "0", "--data", data];
-  const child = spawn(process.execPath, [entry, ...words]);
+  const child = spawn(process.execPath, [bazaarScriptPath, ...words]);
   cleanUp(t, () => child.kill());
-  const output = outputOf(child);
+  const output = collectOutput(child);
   const [, url, token = ""] = await eventually(
     "the console's address",
     () => /^console +(\S+)#(\S+)$/m.exec(output.stdout) ?? undefined,
@@ -29,7 +29,7 @@ async function openConsole(t: TestContext, { data }: Market) {
 }
 
 test("a market that is switched to private access stays private after a restart and after a restore", async (t) => {
-  const market = await startMarket(t, { ...small, frontends: 2 });
+  const market = await startMarket(t, { ...smallMarketOptions, frontends: 2 });
 
   await t.test(
     "an open market that gets requests through a proxy prints one warning, which disappears when it is made private",
@@ -43,7 +43,10 @@ test("a market that is switched to private access stays private after a restart 
       const warning = /The market is open, and requests come through a proxy/g;
       const status = await stdoutOf(market, "status");
       assert.match(status, /^access: open$/m);
-      assert.deepEqual([status.match(warning)?.length, market.said.match(warning)?.length], [1, 1]);
+      assert.deepEqual(
+        [status.match(warning)?.length, market.supervisorOutput.match(warning)?.length],
+        [1, 1],
+      );
       await stdoutOf(market, "access", "private");
       const closed = await stdoutOf(market, "status");
       assert.match(closed, /^access: private$/m);
@@ -55,14 +58,17 @@ test("a market that is switched to private access stays private after a restart 
     "restarting without --access keeps the market private, and a running console still works afterwards",
     async () => {
       const ask = await openConsole(t, market);
-      assert.equal(outcome(await ask("market/stocks")), "200");
+      assert.equal(statusAndReason(await ask("market/stocks")), "200");
       await market.stop();
       // Plant a stale token file, as an earlier start on a public address would have left behind.
       writeFileSync(join(market.data, "token"), "no longer valid\n");
-      await market.up(small);
-      assert.match(market.said, /^access +private: /m);
-      assert.equal(outcome(await call(`${market.url}/stocks`)), "401 unauthorized");
-      assert.equal(outcome(await ask("market/orders", { body: { name: "FishCo", quantity: 1 } })), "200");
+      await market.up(smallMarketOptions);
+      assert.match(market.supervisorOutput, /^access +private: /m);
+      assert.equal(statusAndReason(await call(`${market.url}/stocks`)), "401 unauthorized");
+      assert.equal(
+        statusAndReason(await ask("market/orders", { body: { name: "FishCo", quantity: 1 } })),
+        "200",
+      );
       assert.equal((await ask("market/keys", { body: { name: "mine", scopes: ["admin"] } })).status, 404);
       dataOf(await ask("market/orders/0"));
       assert.equal((await ask("lab/lesson", { body: { number: 1 } })).status, 200);
@@ -102,12 +108,12 @@ test("a market that is switched to private access stays private after a restart 
       standalone: true,
       prepare: (data) => renameSync(market.file("restored"), data),
     });
-    assert.equal(outcome(await call(`${restored.url}/stocks`)), "401 unauthorized");
-    assert.equal(await holdOutcome(restored.url, key.secret), "401 invalid-token");
+    assert.equal(statusAndReason(await call(`${restored.url}/stocks`)), "401 unauthorized");
+    assert.equal(await tryHoldWithToken(restored.url, key.secret), "401 invalid-token");
     const warnings = async () => (await restored.process("frontend-1")).warnings?.join() ?? "";
     assert.match(await warnings(), /^Keys are suspended/);
     await stdoutOf(restored, "key", "resume", `${key.id}`);
-    assert.equal(await holdOutcome(restored.url, key.secret), "200");
+    assert.equal(await tryHoldWithToken(restored.url, key.secret), "200");
     assert.equal(await warnings(), "");
   });
 });
@@ -137,7 +143,7 @@ test('if a market\'s item resource is named "keys", /keys serves the items and A
   const { id } = await addKey(market, "web");
   for (const path of ["keys", "api/keys", "api/-/items"])
     assert.match((await call(`${market.url}/${path}`)).body, /^{"data":\[{[^}]*"Skeleton"/, path);
-  assert.equal(outcome(await call(`${market.url}/api/-/keys`)), "401 unauthorized");
+  assert.equal(statusAndReason(await call(`${market.url}/api/-/keys`)), "401 unauthorized");
   assert.equal((await call(`${market.url}/keys/${id}`, { method: "DELETE" })).status, 405);
   assert.match(await stdoutOf(market, "export", "items"), /Skeleton/);
   assert.match(await stdoutOf(market, "key", "revoke", `${id}`), /\(web\) is revoked/);

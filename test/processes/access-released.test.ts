@@ -13,24 +13,28 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import type { FrontendConfig, ToProcess } from "../../src/protocol/process.ts";
 import { stdoutOf } from "./access.test-support.ts";
-import { secretOf } from "./hosts.test-support.ts";
+import { readMarketSecret } from "./hosts.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-const release = "976b125";
-const cwd = join(import.meta.dirname, "../..");
+const oldReleaseCommit = "976b125";
+const repositoryRoot = join(import.meta.dirname, "../..");
 const skip =
-  spawnSync("git", ["cat-file", "-e", release], { cwd }).status !== 0 &&
-  `git does not have the commit ${release}`;
+  spawnSync("git", ["cat-file", "-e", oldReleaseCommit], { cwd: repositoryRoot }).status !== 0 &&
+  `git does not have the commit ${oldReleaseCommit}`;
 
 /** Extracts the old release from git into a temporary directory. Returns the path of its `bazaar` script. */
-function checkOut(t: TestContext): string {
+function extractOldRelease(t: TestContext): string {
   const directory = temporaryDirectory(t);
   const archive = join(directory, "release.tar");
-  execFileSync("git", ["archive", "--output", archive, release, "bin", "src", "lab", "package.json"], {
-    cwd,
-  });
+  execFileSync(
+    "git",
+    ["archive", "--output", archive, oldReleaseCommit, "bin", "src", "lab", "package.json"],
+    {
+      cwd: repositoryRoot,
+    },
+  );
   execFileSync("tar", ["-xf", archive, "-C", directory]);
-  symlinkSync(join(cwd, "node_modules"), join(directory, "node_modules"));
+  symlinkSync(join(repositoryRoot, "node_modules"), join(directory, "node_modules"));
   return join(directory, "bin/bazaar.mjs");
 }
 
@@ -41,7 +45,13 @@ async function startFrontend(t: TestContext, script: string, market: Market, id:
   const addresses = async (role: "order" | "catalog") =>
     (await market.processes(role)).map(({ id, name, port }) => ({ id, name, host, port }));
   const config: FrontendConfig = {
-    ...{ role: "frontend", name: `frontend-${id}`, id, cluster: market.cluster, secret: secretOf(market) },
+    ...{
+      role: "frontend",
+      name: `frontend-${id}`,
+      id,
+      cluster: market.clusterName,
+      secret: readMarketSecret(market),
+    },
     ...{ orders: await addresses("order"), catalogs: await addresses("catalog"), listen: { host, port } },
     market: { ...JSON.parse(readFileSync(join(market.data, "cluster.json"), "utf8")).market, items: [] },
     cache: 64,
@@ -60,7 +70,7 @@ async function startFrontend(t: TestContext, script: string, market: Market, id:
 test("once a market requires API keys for orders, replicas and catalogs refuse an old front-end that cannot enforce them", {
   skip,
 }, async (t) => {
-  const script = checkOut(t);
+  const script = extractOldRelease(t);
   const market = await startMarket(t, { orders: 1, catalogs: 1 });
   const order = { body: { name: "FishCo", quantity: 1 } };
   const statuses = (url: string): Promise<number[]> => {

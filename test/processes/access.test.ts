@@ -5,28 +5,28 @@ import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
-import { startMarket, succeed } from "./market.test-support.ts";
+import { runSuccessfully, startMarket } from "./market.test-support.ts";
 
-const shop = "https://shop.example";
-const sale = { name: "FishCo", quantity: 5, type: "sell" };
+const shopOrigin = "https://shop.example";
+const sellOrderBody = { name: "FishCo", quantity: 5, type: "sell" };
 
 test("every front-end enforces --guard-sells, and sends CORS headers for the origins in --allow-origin", async (t) => {
   const market = await startMarket(t, {
     orders: 1,
     catalogs: 0,
     frontends: 2,
-    words: ["--guard-sells", "--allow-origin", "http://localhost:5173", "--allow-origin", shop],
+    words: ["--guard-sells", "--allow-origin", "http://localhost:5173", "--allow-origin", shopOrigin],
     environment: { BAZAAR_TOKEN: "sesame" },
   });
   const own = await market.frontendUrls();
   assert.equal(own.length, 2);
   for (const url of [market.url, ...own]) {
-    assert.equal((await call(`${url}/orders`, { body: sale })).status, 401);
-    const sold = await call(`${url}/orders`, { body: sale, token: "sesame" });
+    assert.equal((await call(`${url}/orders`, { body: sellOrderBody })).status, 401);
+    const sold = await call(`${url}/orders`, { body: sellOrderBody, token: "sesame" });
     assert.equal(dataOf(sold).type, "sell");
-    assert.equal((await call(`${url}/orders`, { body: { ...sale, type: "buy" } })).status, 200);
-    const { headers } = await fetch(`${url}/stocks/FishCo`, { headers: { origin: shop } });
-    assert.equal(headers.get("access-control-allow-origin"), shop);
+    assert.equal((await call(`${url}/orders`, { body: { ...sellOrderBody, type: "buy" } })).status, 200);
+    const { headers } = await fetch(`${url}/stocks/FishCo`, { headers: { origin: shopOrigin } });
+    assert.equal(headers.get("access-control-allow-origin"), shopOrigin);
   }
 });
 
@@ -36,16 +36,19 @@ test("a market once started with BAZAAR_TOKEN keeps requiring it after restarts 
   const statuses = ({ url }: Market): Promise<number[]> =>
     Promise.all([{}, { token: "sesame" }].map(async (sent) => (await call(`${url}/orders`, sent)).status));
   assert.match(
-    market.said,
+    market.supervisorOutput,
     /^access +open: anyone who reaches the port may buy and sell; to change items.* requires BAZAAR_TOKEN$/m,
   );
   await market.stop();
   await market.up(shape);
-  assert.match(market.said, /^access .* requires the earlier BAZAAR_TOKEN or the token in \S+token$/m);
+  assert.match(
+    market.supervisorOutput,
+    /^access .* requires the earlier BAZAAR_TOKEN or the token in \S+token$/m,
+  );
   assert.deepEqual(await statuses(market), [401, 200]);
-  await succeed(market, "export", "orders");
+  await runSuccessfully(market, "export", "orders");
 
-  await succeed(market, "backup", market.file("backup"));
+  await runSuccessfully(market, "backup", market.file("backup"));
   assert.equal((await bazaar("restore", market.file("backup"), "--data", market.file("restored"))).code, 0);
   const restored = await startMarket(t, {
     ...shape,
@@ -61,7 +64,10 @@ test("a market once started with BAZAAR_TOKEN keeps requiring it after restarts 
   );
   for (const options of [forgetting, shape]) {
     await market.up(options);
-    assert.match(market.said, /^access +open: anyone who reaches the port may buy and sell, change items/m);
+    assert.match(
+      market.supervisorOutput,
+      /^access +open: anyone who reaches the port may buy and sell, change items/m,
+    );
     assert.deepEqual(await statuses(market), [200, 200]);
     await market.stop();
   }

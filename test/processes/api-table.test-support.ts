@@ -26,20 +26,20 @@ interface Reply {
   readonly next?: string;
 }
 
-type Path = string | ((last: Reply) => string);
+type RowPath = string | ((last: Reply) => string);
 
-export interface Row extends RequestOptions, ExpectedReply {
+export interface ApiTestRow extends RequestOptions, ExpectedReply {
   readonly what: string;
   /** The operation as the OpenAPI description names it, such as `POST /orders`. */
   readonly call: string;
   /** The path may depend on the reply to the previous row. */
-  readonly path: Path;
+  readonly path: RowPath;
 }
 
 /** Returns a builder for the table rows of one API operation. */
-const rowsOf =
+const rowBuilderFor =
   (call: string) =>
-  (what: string, path: Path, expected: ExpectedReply, given: RequestOptions = {}): Row => ({
+  (what: string, path: RowPath, expected: ExpectedReply, given: RequestOptions = {}): ApiTestRow => ({
     what,
     call,
     path,
@@ -47,18 +47,18 @@ const rowsOf =
     ...given,
   });
 
-const shows = (data: unknown, more: object = {}): ExpectedReply => ({
+const expectData = (data: unknown, more: object = {}): ExpectedReply => ({
   status: 200,
   reply: { data, ...more },
 });
-const refuses = (status: number, reason: string, facts: object = {}): ExpectedReply => ({
+const expectRefusal = (status: number, reason: string, facts: object = {}): ExpectedReply => ({
   status,
   reply: { error: { code: status, reason, ...facts } },
 });
-const unauthorized = refuses(401, "unauthorized");
-const malformed = refuses(400, "malformed");
+const expectUnauthorized = expectRefusal(401, "unauthorized");
+const expectMalformed = expectRefusal(400, "malformed");
 
-export function apiTable(definition: MarketDefinition, isStandalone = false): readonly Row[] {
+export function buildApiTestTable(definition: MarketDefinition, isStandalone = false): readonly ApiTestRow[] {
   const { resource, sides, items, maxQuantity } = definition;
   const itemOf = (id: number): ItemDefinition => {
     const item = items[id - 1];
@@ -68,15 +68,15 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
   const [first, second] = [itemOf(1), itemOf(2)];
   const itemsUrl = `/${resource}`;
   const url = (name: string): string => `${itemsUrl}/${encodeURIComponent(name)}`;
-  const list = rowsOf(`GET ${itemsUrl}`);
-  const lookUp = rowsOf(`GET ${itemsUrl}/{name}`);
-  const add = rowsOf(`POST ${itemsUrl}`);
-  const change = rowsOf(`PATCH ${itemsUrl}/{name}`);
-  const place = rowsOf("POST /orders");
-  const batch = rowsOf("POST /orders/batch");
-  const query = rowsOf("GET /orders/{number}");
-  const orders = rowsOf("GET /orders");
-  const cancel = rowsOf("POST /orders/{number}/cancel");
+  const list = rowBuilderFor(`GET ${itemsUrl}`);
+  const lookUp = rowBuilderFor(`GET ${itemsUrl}/{name}`);
+  const add = rowBuilderFor(`POST ${itemsUrl}`);
+  const change = rowBuilderFor(`PATCH ${itemsUrl}/{name}`);
+  const place = rowBuilderFor("POST /orders");
+  const batch = rowBuilderFor("POST /orders/batch");
+  const query = rowBuilderFor("GET /orders/{number}");
+  const orders = rowBuilderFor("GET /orders");
+  const cancel = rowBuilderFor("POST /orders/{number}/cancel");
 
   const shown = (id: number): object => {
     const { quantity, ...item } = itemOf(id);
@@ -113,281 +113,343 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
   /** The number of the last order that the `placing` rows create. */
   const last = sells ? 3 : 2;
 
-  const reads: readonly Row[] = [
-    lookUp("an item by its name", url(first.name), shows(shown(1))),
-    lookUp("an item by another spelling", `${url(otherSpelling)}/`, shows(shown(1))),
-    lookUp("an item by its id", `${itemsUrl}/2`, shows(shown(2))),
-    lookUp("a missing item", url("Nothing"), refuses(404, "item-not-found", { item: "Nothing" })),
-    list("a first page of items", `${itemsUrl}?limit=2`, shows([shown(1), shown(2)])),
-    list("the next page", ({ next }) => `${itemsUrl}?limit=1&after=${next}`, shows([shown(3)])),
+  const reads: readonly ApiTestRow[] = [
+    lookUp("an item by its name", url(first.name), expectData(shown(1))),
+    lookUp("an item by another spelling", `${url(otherSpelling)}/`, expectData(shown(1))),
+    lookUp("an item by its id", `${itemsUrl}/2`, expectData(shown(2))),
+    lookUp("a missing item", url("Nothing"), expectRefusal(404, "item-not-found", { item: "Nothing" })),
+    list("a first page of items", `${itemsUrl}?limit=2`, expectData([shown(1), shown(2)])),
+    list("the next page", ({ next }) => `${itemsUrl}?limit=1&after=${next}`, expectData([shown(3)])),
     list(
       "items with a text in their name, in capital or small letters",
       `${itemsUrl}?q=${encodeURIComponent(second.name.slice(1).toUpperCase())}`,
-      shows([shown(2)]),
+      expectData([shown(2)]),
     ),
     list(
       "items of a topic",
       `${itemsUrl}?topic=GS&limit=1`,
-      shows(items.flatMap(({ topic }, i) => (topic === "gs" ? [shown(i + 1)] : [])).slice(0, 1)),
+      expectData(items.flatMap(({ topic }, i) => (topic === "gs" ? [shown(i + 1)] : [])).slice(0, 1)),
     ),
-    list("a page of size 0", `${itemsUrl}?limit=0`, malformed),
+    list("a page of size 0", `${itemsUrl}?limit=0`, expectMalformed),
   ];
 
-  const placing: readonly Row[] = [
-    place("an order of one item", "/orders", shows({ order_number: 0, transaction_number: 0, ...placed }), {
-      body: { name: otherSpelling, quantity: 2, reference: "R-1", customer: "Ada" },
-    }),
+  const placing: readonly ApiTestRow[] = [
+    place(
+      "an order of one item",
+      "/orders",
+      expectData({ order_number: 0, transaction_number: 0, ...placed }),
+      {
+        body: { name: otherSpelling, quantity: 2, reference: "R-1", customer: "Ada" },
+      },
+    ),
     place(
       "an order of several lines, by id and by name",
       "/orders",
-      shows({ order_number: 1, lines: [line(2, 1), line(1, 1)] }),
+      expectData({ order_number: 1, lines: [line(2, 1), line(1, 1)] }),
       { body: { lines, type: "buy" } },
     ),
     place(
       "a sale",
       "/orders",
-      sells ? shows({ order_number: 2, type: "sell" }) : refuses(422, "side-not-allowed", { type: "sell" }),
+      sells
+        ? expectData({ order_number: 2, type: "sell" })
+        : expectRefusal(422, "side-not-allowed", { type: "sell" }),
       { body: { name: second.name, quantity: 1, type: "sell" } },
     ),
-    place("an order in both shapes at once", "/orders", malformed, { body: { ...one, lines } }),
+    place("an order in both shapes at once", "/orders", expectMalformed, { body: { ...one, lines } }),
     place(
       "an order of an unknown item",
       "/orders",
-      refuses(404, "item-not-found", { item: "Nothing", line: 0 }),
+      expectRefusal(404, "item-not-found", { item: "Nothing", line: 0 }),
       { body: nothing },
     ),
     place(
       "an order for more than there is",
       "/orders",
-      refuses(409, "insufficient-stock", { requested: first.quantity, available: first.quantity - 3 }),
+      expectRefusal(409, "insufficient-stock", { requested: first.quantity, available: first.quantity - 3 }),
       { body: tooMany },
     ),
     place(
       "an order above its price limit",
       "/orders",
-      refuses(409, "price-changed", { priceMinor: second.priceMinor, limitMinor: second.priceMinor - 1 }),
+      expectRefusal(409, "price-changed", {
+        priceMinor: second.priceMinor,
+        limitMinor: second.priceMinor - 1,
+      }),
       { body: tooDear },
     ),
-    place("a refused order with a key", "/orders", refuses(409, "insufficient-stock"), {
+    place("a refused order with a key", "/orders", expectRefusal(409, "insufficient-stock"), {
       key: "used",
       body: tooMany,
     }),
-    place("another order with that key", "/orders", refuses(422, "idempotency-key-reused"), {
+    place("another order with that key", "/orders", expectRefusal(422, "idempotency-key-reused"), {
       key: "used",
       body: one,
     }),
     batch(
       "a batch, each order for itself",
       "/orders/batch",
-      shows([
+      expectData([
         { data: { order_number: last } },
         { error: { code: 404, reason: "item-not-found" } },
         { error: { code: 409, reason: "insufficient-stock", available: first.quantity - 4 } },
       ]),
       { body: { orders: [one, nothing, { lines: [{ id: 1, quantity: first.quantity }] }] } },
     ),
-    batch("the largest batch", "/orders/batch", shows(new Array(10_000).fill({ error: { code: 404 } })), {
-      body: manyOrders(10_000),
-    }),
-    batch("a larger batch", "/orders/batch", malformed, { body: manyOrders(10_001) }),
-    place("a body that is too large", "/orders", refuses(413, "too-large"), {
+    batch(
+      "the largest batch",
+      "/orders/batch",
+      expectData(new Array(10_000).fill({ error: { code: 404 } })),
+      {
+        body: manyOrders(10_000),
+      },
+    ),
+    batch("a larger batch", "/orders/batch", expectMalformed, { body: manyOrders(10_001) }),
+    place("a body that is too large", "/orders", expectRefusal(413, "too-large"), {
       body: " ".repeat(5 * 2 ** 20),
     }),
-    place("a body that is a form", "/orders", refuses(415, "unsupported-media-type"), {
+    place("a body that is a form", "/orders", expectRefusal(415, "unsupported-media-type"), {
       body: "name=x",
       type: "application/x-www-form-urlencoded",
     }),
   ];
 
   const named = `name=${encodeURIComponent(first.name)}&customer=Ada&reference=R-1`;
-  const queries: readonly Row[] = [
-    query("an order by its number", "/orders/0", shows({ number: 0, ...placed })),
-    query("a missing order", "/orders/999", refuses(404, "order-not-found")),
-    query("an order without a number", "/orders/x", malformed),
-    orders("orders by item, customer and reference", `/orders?${named}`, shows([{ number: 0, ...placed }])),
-    orders("the newest order", "/orders?limit=1", shows([{ number: last }], { next: `${last}` })),
-    orders("the next page", ({ next }) => `/orders?limit=1&before=${next}`, shows([{ number: last - 1 }])),
-    orders("orders after a number", `/orders?after=${last - 1}`, shows([{ number: last }])),
-    orders("orders without the token", "/orders", unauthorized, { token: "" }),
-    orders("orders with another token", "/orders", refuses(401, "invalid-token"), { token: "no" }),
+  const queries: readonly ApiTestRow[] = [
+    query("an order by its number", "/orders/0", expectData({ number: 0, ...placed })),
+    query("a missing order", "/orders/999", expectRefusal(404, "order-not-found")),
+    query("an order without a number", "/orders/x", expectMalformed),
+    orders(
+      "orders by item, customer and reference",
+      `/orders?${named}`,
+      expectData([{ number: 0, ...placed }]),
+    ),
+    orders("the newest order", "/orders?limit=1", expectData([{ number: last }], { next: `${last}` })),
+    orders(
+      "the next page",
+      ({ next }) => `/orders?limit=1&before=${next}`,
+      expectData([{ number: last - 1 }]),
+    ),
+    orders("orders after a number", `/orders?after=${last - 1}`, expectData([{ number: last }])),
+    orders("orders without the token", "/orders", expectUnauthorized, { token: "" }),
+    orders("orders with another token", "/orders", expectRefusal(401, "invalid-token"), { token: "no" }),
   ];
 
-  const cancelled = shows({ number: 0, ...placed, status: "cancelled" });
-  const cancelling: readonly Row[] = [
+  const cancelled = expectData({ number: 0, ...placed, status: "cancelled" });
+  const cancelling: readonly ApiTestRow[] = [
     cancel("a cancellation", "/orders/0/cancel", cancelled),
     query("the cancelled order", "/orders/0", cancelled),
     lookUp(
       "the item, whose units are back and whose volume stays",
       url(first.name),
-      shows({ quantity: first.quantity - 2, volume: 4 }),
+      expectData({ quantity: first.quantity - 2, volume: 4 }),
     ),
-    cancel("a second cancellation", "/orders/0/cancel", refuses(409, "already-cancelled", { order: 0 })),
-    cancel("a missing order", "/orders/999/cancel", refuses(404, "order-not-found", { order: 999 })),
-    cancel("a cancellation without the token", "/orders/1/cancel", unauthorized, { token: "" }),
+    cancel(
+      "a second cancellation",
+      "/orders/0/cancel",
+      expectRefusal(409, "already-cancelled", { order: 0 }),
+    ),
+    cancel("a missing order", "/orders/999/cancel", expectRefusal(404, "order-not-found", { order: 999 })),
+    cancel("a cancellation without the token", "/orders/1/cancel", expectUnauthorized, { token: "" }),
   ];
 
   const bound = maxQuantity ?? 1_000_000_000_000;
   const left = first.quantity - 3;
   const newcomer = { name: "Newcomer", priceMinor: 150, quantity: 7, topic: "new" };
-  const changes: readonly Row[] = [
+  const changes: readonly ApiTestRow[] = [
     change(
       "a change of price, stock, title and topic",
       url(otherSpelling),
-      shows({ id: 1, name: first.name, priceMinor: 5, price: 0.05, quantity: left, title: "First" }),
+      expectData({ id: 1, name: first.name, priceMinor: 5, price: 0.05, quantity: left, title: "First" }),
       { body: { priceMinor: 5, delta: -1, title: "First", topic: "new" } },
     ),
     change(
       "a stock below zero",
       `${itemsUrl}/1`,
-      refuses(409, "insufficient-stock", { requested: first.quantity, available: left }),
+      expectRefusal(409, "insufficient-stock", { requested: first.quantity, available: left }),
       { body: { delta: -first.quantity } },
     ),
     change(
       "a stock above the market's limit",
       `${itemsUrl}/1`,
-      refuses(409, "max-quantity-exceeded", { available: bound - left }),
+      expectRefusal(409, "max-quantity-exceeded", { available: bound - left }),
       { body: { delta: bound } },
     ),
-    change("a missing item", url("Nothing"), refuses(404, "item-not-found", { item: "Nothing" }), {
+    change("a missing item", url("Nothing"), expectRefusal(404, "item-not-found", { item: "Nothing" }), {
       body: { delta: 1 },
     }),
-    change("a change of nothing", url(first.name), malformed, { body: {} }),
-    change("a change without the token", url(first.name), unauthorized, { body: { delta: 1 }, token: "" }),
-    add("a new item", itemsUrl, shows({ id: items.length + 1, ...newcomer, volume: 0 }), { body: newcomer }),
-    add("a new item with a used name", itemsUrl, refuses(409, "name-taken"), {
+    change("a change of nothing", url(first.name), expectMalformed, { body: {} }),
+    change("a change without the token", url(first.name), expectUnauthorized, {
+      body: { delta: 1 },
+      token: "",
+    }),
+    add("a new item", itemsUrl, expectData({ id: items.length + 1, ...newcomer, volume: 0 }), {
+      body: newcomer,
+    }),
+    add("a new item with a used name", itemsUrl, expectRefusal(409, "name-taken"), {
       body: { ...newcomer, name: "NEWCOMER" },
     }),
-    add("a new item with another token", itemsUrl, refuses(401, "invalid-token"), {
+    add("a new item with another token", itemsUrl, expectRefusal(401, "invalid-token"), {
       body: newcomer,
       token: "no",
     }),
-    list("items of a new topic", `${itemsUrl}?topic=new`, shows([{ id: 1 }, { id: items.length + 1 }])),
+    list("items of a new topic", `${itemsUrl}?topic=new`, expectData([{ id: 1 }, { id: items.length + 1 }])),
   ];
 
-  const noWebhook = refuses(404, "webhook-not-found");
-  const hooks: readonly Row[] = [
-    rowsOf("POST /webhooks")("a webhook on this machine", "/webhooks", malformed, {
+  const noWebhook = expectRefusal(404, "webhook-not-found");
+  const hooks: readonly ApiTestRow[] = [
+    rowBuilderFor("POST /webhooks")("a webhook on this machine", "/webhooks", expectMalformed, {
       body: { url: "http://127.0.0.1:9/" },
     }),
-    rowsOf("GET /webhooks")("all webhooks", "/webhooks", shows([])),
-    rowsOf("DELETE /webhooks/{id}")("a missing webhook", "/webhooks/7", noWebhook),
-    rowsOf("POST /webhooks/{id}/resume")("a missing webhook", "/webhooks/7/resume", noWebhook),
-    rowsOf("POST /webhooks/{id}/rotate")("a missing webhook", "/webhooks/7/rotate", noWebhook),
+    rowBuilderFor("GET /webhooks")("all webhooks", "/webhooks", expectData([])),
+    rowBuilderFor("DELETE /webhooks/{id}")("a missing webhook", "/webhooks/7", noWebhook),
+    rowBuilderFor("POST /webhooks/{id}/resume")("a missing webhook", "/webhooks/7/resume", noWebhook),
+    rowBuilderFor("POST /webhooks/{id}/rotate")("a missing webhook", "/webhooks/7/rotate", noWebhook),
   ];
 
   const keyPath = ({ data }: Reply): string => `/keys/${(data as { readonly id: number }).id}`;
-  const access: readonly Row[] = [
-    rowsOf("GET /access")("the access", "/access", shows({ kind: "open" })),
-    rowsOf("GET /caller")("the operator", "/caller", shows({ scopes: ["admin"], market: definition.name })),
-    rowsOf("PATCH /access")("a limit", "/access", shows({ unitsPerBuyer: 4 }), {
+  const access: readonly ApiTestRow[] = [
+    rowBuilderFor("GET /access")("the access", "/access", expectData({ kind: "open" })),
+    rowBuilderFor("GET /caller")(
+      "the operator",
+      "/caller",
+      expectData({ scopes: ["admin"], market: definition.name }),
+    ),
+    rowBuilderFor("PATCH /access")("a limit", "/access", expectData({ unitsPerBuyer: 4 }), {
       body: { unitsPerBuyer: 4 },
     }),
-    rowsOf("POST /keys")("a key", "/keys", shows({ name: "web", status: "active" }), {
+    rowBuilderFor("POST /keys")("a key", "/keys", expectData({ name: "web", status: "active" }), {
       body: { name: "web", scopes: ["checkout"] },
     }),
-    rowsOf("DELETE /keys/{id}")("its revocation", keyPath, shows({ status: "revoked" })),
-    rowsOf("GET /keys")("all keys", "/keys", shows([{ name: "web", status: "revoked" }])),
-    rowsOf("POST /keys/{id}/resume")("a missing key", "/keys/1/resume", refuses(404, "key-not-found")),
+    rowBuilderFor("DELETE /keys/{id}")("its revocation", keyPath, expectData({ status: "revoked" })),
+    rowBuilderFor("GET /keys")("all keys", "/keys", expectData([{ name: "web", status: "revoked" }])),
+    rowBuilderFor("POST /keys/{id}/resume")(
+      "a missing key",
+      "/keys/1/resume",
+      expectRefusal(404, "key-not-found"),
+    ),
   ];
 
-  const ofMissingOrder = (method: string, suffix: string, body: object): Row =>
-    rowsOf(`${method} /orders/{number}${suffix}`)(
+  const ofMissingOrder = (method: string, suffix: string, body: object): ApiTestRow =>
+    rowBuilderFor(`${method} /orders/{number}${suffix}`)(
       "a missing order",
       `/orders/99999${suffix}`,
-      refuses(404, "order-not-found"),
+      expectRefusal(404, "order-not-found"),
       { body },
     );
   const noShipping = { requiresShipping: false };
-  const managing: readonly Row[] = [
+  const managing: readonly ApiTestRow[] = [
     ofMissingOrder("PATCH", "", { metadata: { note: "gift" } }),
     ofMissingOrder("POST", "/refunds", { refundMinor: 1 }),
     ofMissingOrder("POST", "/refunds/reverse", { refundId: 1 }),
     ofMissingOrder("POST", "/fulfillments", {}),
     ofMissingOrder("POST", "/fulfillments/cancel", { id: 1 }),
     ofMissingOrder("POST", "/fulfillments/tracking", { id: 1, tracking: null }),
-    rowsOf("GET /to-ship")("no orders", "/to-ship?after=99999", shows([])),
-    rowsOf("GET /to-ship/{number}")("a missing order", "/to-ship/99999", refuses(404, "order-not-found")),
+    rowBuilderFor("GET /to-ship")("no orders", "/to-ship?after=99999", expectData([])),
+    rowBuilderFor("GET /to-ship/{number}")(
+      "a missing order",
+      "/to-ship/99999",
+      expectRefusal(404, "order-not-found"),
+    ),
     ...Object.entries({ "": {}, "/cancel": { id: 1 }, "/tracking": { id: 1, tracking: null } }).map(
       ([path, body]) =>
-        rowsOf(`POST /to-ship/{number}/fulfillments${path}`)(
+        rowBuilderFor(`POST /to-ship/{number}/fulfillments${path}`)(
           "a missing order",
           `/to-ship/99999/fulfillments${path}`,
-          refuses(404, "order-not-found"),
+          expectRefusal(404, "order-not-found"),
           { body },
         ),
     ),
-    rowsOf("POST /to-ship/import")("no table", "/to-ship/import", refuses(422, "file-refused"), { body: {} }),
+    rowBuilderFor("POST /to-ship/import")("no table", "/to-ship/import", expectRefusal(422, "file-refused"), {
+      body: {},
+    }),
     ofMissingOrder("POST", "/exchange", {
       return: [{ line: 0, quantity: 1 }],
       lines: [{ id: 1, quantity: 1 }],
     }),
-    rowsOf("PATCH /item-defaults")("no shipping", "/item-defaults", shows(noShipping), { body: noShipping }),
-    rowsOf("GET /item-defaults")("the defaults", "/item-defaults", shows(noShipping)),
-    rowsOf("POST /orders/{number}/return")(
+    rowBuilderFor("PATCH /item-defaults")("no shipping", "/item-defaults", expectData(noShipping), {
+      body: noShipping,
+    }),
+    rowBuilderFor("GET /item-defaults")("the defaults", "/item-defaults", expectData(noShipping)),
+    rowBuilderFor("POST /orders/{number}/return")(
       "more than was bought",
       "/orders/0/return",
-      refuses(409, "already-cancelled"),
+      expectRefusal(409, "already-cancelled"),
       {
         body: { lines: [{ line: 0, quantity: 1 }] },
       },
     ),
-    rowsOf(`POST ${itemsUrl}/import`)(
+    rowBuilderFor(`POST ${itemsUrl}/import`)(
       "a file that changes nothing",
       `${itemsUrl}/import?dryRun=true`,
-      shows({ added: 0, changed: 0, unchanged: 1 }),
+      expectData({ added: 0, changed: 0, unchanged: 1 }),
       { body: `name\n"${second.name}"\n`, type: "text/csv" },
     ),
-    rowsOf("GET /changes")("what happened first", "/changes?limit=1", {
+    rowBuilderFor("GET /changes")("what happened first", "/changes?limit=1", {
       status: 200,
       reply: { data: [{ kind: "order-placed", order: { number: 0 } }] },
     }),
-    rowsOf("GET /orders/{number}/history")(
+    rowBuilderFor("GET /orders/{number}/history")(
       "what happened to an order",
       "/orders/0/history",
-      shows([{ kind: "order-placed" }, { kind: "order-cancelled" }]),
+      expectData([{ kind: "order-placed" }, { kind: "order-cancelled" }]),
     ),
-    rowsOf("GET /orders/{number}/history")(
+    rowBuilderFor("GET /orders/{number}/history")(
       "that of a missing order",
       "/orders/999/history",
-      refuses(404, "order-not-found"),
+      expectRefusal(404, "order-not-found"),
     ),
-    rowsOf("GET /reports/sales")(
+    rowBuilderFor("GET /reports/sales")(
       "the sales since yesterday",
       `/reports/sales?from=${new Date(Date.now() - 86_400_000).toISOString().slice(0, 10)}`,
-      shows({ currency: "USD", total: { orders: 2, units: 3, returnedMinor: total, returnedUnits: 2 } }),
+      expectData({ currency: "USD", total: { orders: 2, units: 3, returnedMinor: total, returnedUnits: 2 } }),
     ),
-    rowsOf("POST /customers/forget")("a customer without orders", "/customers/forget", shows({ orders: 0 }), {
-      body: { customer: "nobody" },
-    }),
+    rowBuilderFor("POST /customers/forget")(
+      "a customer without orders",
+      "/customers/forget",
+      expectData({ orders: 0 }),
+      {
+        body: { customer: "nobody" },
+      },
+    ),
   ];
 
-  const hold = rowsOf("POST /holds");
-  const lookUpHold = rowsOf("GET /holds/{id}");
-  const confirm = rowsOf("POST /holds/{id}/confirm");
+  const hold = rowBuilderFor("POST /holds");
+  const lookUpHold = rowBuilderFor("GET /holds/{id}");
+  const confirm = rowBuilderFor("POST /holds/{id}/confirm");
   const holdPath = ({ data }: Reply): string => `/holds/${(data as { readonly id: string }).id}`;
   const confirmationPath = (previous: Reply): string => `${holdPath(previous)}/confirm`;
   const reserved = { lines: [{ id: 2, quantity: 1 }] };
-  const active = shows({ status: "active", lines: [line(2, 1)] });
-  const holds: readonly Row[] = [
+  const active = expectData({ status: "active", lines: [line(2, 1)] });
+  const holds: readonly ApiTestRow[] = [
     hold("a hold", "/holds", active, { body: { ...reserved, expiresIn: 600 } }),
     lookUpHold("the hold", holdPath, active),
-    rowsOf("PATCH /holds/{id}")("more time", holdPath, active, { body: { expiresIn: 900 } }),
-    rowsOf("DELETE /holds/{id}")("its release", holdPath, shows({ status: "released" })),
-    confirm("a released hold", confirmationPath, refuses(409, "hold-released")),
-    lookUpHold("a missing hold", `/holds/${"0".repeat(32)}`, refuses(404, "hold-not-found")),
-    hold("a long hold without the token", "/holds", refuses(409, "hold-too-long", { secondsLeft: 900 }), {
-      body: { ...reserved, expiresIn: 901 },
-      token: "",
-    }),
+    rowBuilderFor("PATCH /holds/{id}")("more time", holdPath, active, { body: { expiresIn: 900 } }),
+    rowBuilderFor("DELETE /holds/{id}")("its release", holdPath, expectData({ status: "released" })),
+    confirm("a released hold", confirmationPath, expectRefusal(409, "hold-released")),
+    lookUpHold("a missing hold", `/holds/${"0".repeat(32)}`, expectRefusal(404, "hold-not-found")),
+    hold(
+      "a long hold without the token",
+      "/holds",
+      expectRefusal(409, "hold-too-long", { secondsLeft: 900 }),
+      {
+        body: { ...reserved, expiresIn: 901 },
+        token: "",
+      },
+    ),
     hold("another hold", "/holds", active, { body: reserved }),
-    confirm("its order", confirmationPath, shows({ number: last + 1, type: "buy", lines: [line(2, 1)] })),
+    confirm(
+      "its order",
+      confirmationPath,
+      expectData({ number: last + 1, type: "buy", lines: [line(2, 1)] }),
+    ),
   ];
 
-  const addLocation = rowsOf("POST /locations");
-  const transfer = rowsOf("POST /transfers");
-  const lookUpProduct = rowsOf("GET /product-groups/{name}");
-  const changeProduct = rowsOf("PATCH /product-groups/{name}");
-  const releaseMany = rowsOf("POST /holds/release");
+  const addLocation = rowBuilderFor("POST /locations");
+  const transfer = rowBuilderFor("POST /transfers");
+  const lookUpProduct = rowBuilderFor("GET /product-groups/{name}");
+  const changeProduct = rowBuilderFor("PATCH /product-groups/{name}");
+  const releaseMany = rowBuilderFor("POST /holds/release");
   const [north, damaged] = [
     { name: "north", sells: true },
     { name: "damaged", sells: false },
@@ -400,131 +462,175 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
     lines: [{ name: "Air 42", quantity }],
   });
   const pairs = (quantity: number) => ({ lines: [{ name: "Pair", quantity }] });
-  const product = shows({ name: "Air", variants: 1, maxPerOrder: 2 });
-  const noProduct = refuses(404, "product-not-found", { product: "Nothing" });
-  const stock: readonly Row[] = [
-    addLocation("a location", "/locations", shows(north), { body: { name: "north" } }),
-    addLocation("one that does not sell", "/locations", shows(damaged), { body: damaged }),
-    addLocation("a used name", "/locations", refuses(409, "location-taken"), { body: { name: "NORTH" } }),
-    addLocation("a location without the token", "/locations", unauthorized, { body: north, token: "" }),
-    rowsOf("GET /locations")("all locations", "/locations", shows([{ name: "default" }, north, damaged])),
+  const product = expectData({ name: "Air", variants: 1, maxPerOrder: 2 });
+  const noProduct = expectRefusal(404, "product-not-found", { product: "Nothing" });
+  const stock: readonly ApiTestRow[] = [
+    addLocation("a location", "/locations", expectData(north), { body: { name: "north" } }),
+    addLocation("one that does not sell", "/locations", expectData(damaged), { body: damaged }),
+    addLocation("a used name", "/locations", expectRefusal(409, "location-taken"), {
+      body: { name: "NORTH" },
+    }),
+    addLocation("a location without the token", "/locations", expectUnauthorized, { body: north, token: "" }),
+    rowBuilderFor("GET /locations")(
+      "all locations",
+      "/locations",
+      expectData([{ name: "default" }, north, damaged]),
+    ),
     add(
       "a variant at a location",
       itemsUrl,
-      shows({ ...variant, locations: [{ name: "north", quantity: 6 }] }),
+      expectData({ ...variant, locations: [{ name: "north", quantity: 6 }] }),
       {
         body: { ...variant, quantity: 6, location: "north" },
       },
     ),
-    list("the variants of a product", `${itemsUrl}?product=air`, shows([variant])),
+    list("the variants of a product", `${itemsUrl}?product=air`, expectData([variant])),
     changeProduct("a shared limit", "/product-groups/Air", product, { body: { maxPerOrder: 2 } }),
     changeProduct("a missing product", "/product-groups/Nothing", noProduct, { body: { retired: true } }),
     lookUpProduct("a product", "/product-groups/air", product),
     lookUpProduct("a missing product", "/product-groups/Nothing", noProduct),
     // Only errors of `GET /live` are tested here, because a successful stream never ends. See live-stock.test.ts.
-    rowsOf("GET /live")("the live stock of a missing product", "/live?product=Nothing", noProduct),
-    rowsOf("GET /live")("the live stock of nothing", "/live", malformed),
-    transfer("a transfer", "/transfers", shows(moved(1)), { body: moved(1) }),
-    transfer("more than is there", "/transfers", refuses(409, "insufficient-stock", { available: 5 }), {
+    rowBuilderFor("GET /live")("the live stock of a missing product", "/live?product=Nothing", noProduct),
+    rowBuilderFor("GET /live")("the live stock of nothing", "/live", expectMalformed),
+    transfer("a transfer", "/transfers", expectData(moved(1)), { body: moved(1) }),
+    transfer("more than is there", "/transfers", expectRefusal(409, "insufficient-stock", { available: 5 }), {
       body: moved(6),
     }),
-    transfer("a missing location", "/transfers", refuses(404, "location-not-found", { location: "west" }), {
-      body: { ...moved(1), to: "west" },
-    }),
-    add("a bundle", itemsUrl, shows({ ...pair, quantity: 2 }), { body: pair }),
-    add("a bundle of bundles", itemsUrl, refuses(409, "uses-nested", { name: "Pair" }), {
+    transfer(
+      "a missing location",
+      "/transfers",
+      expectRefusal(404, "location-not-found", { location: "west" }),
+      {
+        body: { ...moved(1), to: "west" },
+      },
+    ),
+    add("a bundle", itemsUrl, expectData({ ...pair, quantity: 2 }), { body: pair }),
+    add("a bundle of bundles", itemsUrl, expectRefusal(409, "uses-nested", { name: "Pair" }), {
       body: { ...pair, name: "Pairs", uses: [{ name: "Pair" }] },
     }),
-    change("an item that is used twice", url("Pair"), refuses(422, "uses-repeated", { name: "Air 42" }), {
-      body: { uses: [...pair.uses, ...pair.uses] },
-    }),
-    change("the stock of a bundle", url("Pair"), refuses(409, "no-own-stock"), { body: { delta: 1 } }),
-    place("an order of damaged goods", "/orders", refuses(422, "location-not-selling"), {
+    change(
+      "an item that is used twice",
+      url("Pair"),
+      expectRefusal(422, "uses-repeated", { name: "Air 42" }),
+      {
+        body: { uses: [...pair.uses, ...pair.uses] },
+      },
+    ),
+    change("the stock of a bundle", url("Pair"), expectRefusal(409, "no-own-stock"), { body: { delta: 1 } }),
+    place("an order of damaged goods", "/orders", expectRefusal(422, "location-not-selling"), {
       body: { ...pairs(1), from: ["damaged"] },
     }),
-    hold("a basket", "/holds", shows({ version: 1 }), { body: { ...pairs(1), customer: "Bo" } }),
-    rowsOf("PATCH /holds/{id}")("other lines", holdPath, shows({ version: 2, ...pairs(2) }), {
+    hold("a basket", "/holds", expectData({ version: 1 }), { body: { ...pairs(1), customer: "Bo" } }),
+    rowBuilderFor("PATCH /holds/{id}")("other lines", holdPath, expectData({ version: 2, ...pairs(2) }), {
       body: pairs(2),
     }),
     confirm(
       "a changed hold without its version",
       confirmationPath,
-      refuses(409, "hold-changed", { version: 2, totalMinor: 300 }),
+      expectRefusal(409, "hold-changed", { version: 2, totalMinor: 300 }),
     ),
     place(
       "a bundle whose parts are held",
       "/orders",
-      refuses(409, "insufficient-stock", { name: "Air 42", usedBy: "Pair", available: 1, held: 4 }),
+      expectRefusal(409, "insufficient-stock", { name: "Air 42", usedBy: "Pair", available: 1, held: 4 }),
       { body: pairs(1) },
     ),
-    rowsOf("GET /holds")("the holds of a used item", "/holds?name=Air%2042", shows([{ customer: "Bo" }])),
-    rowsOf("GET /holds")("holds without the token", "/holds", unauthorized, { token: "" }),
-    releaseMany("no condition", "/holds/release", malformed, { body: {} }),
-    releaseMany("the holds of a customer", "/holds/release", shows({ released: 1, remaining: 0 }), {
+    rowBuilderFor("GET /holds")(
+      "the holds of a used item",
+      "/holds?name=Air%2042",
+      expectData([{ customer: "Bo" }]),
+    ),
+    rowBuilderFor("GET /holds")("holds without the token", "/holds", expectUnauthorized, { token: "" }),
+    releaseMany("no condition", "/holds/release", expectMalformed, { body: {} }),
+    releaseMany("the holds of a customer", "/holds/release", expectData({ released: 1, remaining: 0 }), {
       body: { customer: "Bo" },
     }),
   ];
 
   const entryPath = ({ data }: Reply): string => `/waiting-list/${(data as { readonly id: string }).id}`;
-  const waits = shows({ status: "waiting", name: "Rare" });
-  const changeSale = (action: string, status: string): Row =>
-    rowsOf(`POST /sales/{name}/${action}`)(
+  const waits = expectData({ status: "waiting", name: "Rare" });
+  const changeSale = (action: string, status: string): ApiTestRow =>
+    rowBuilderFor(`POST /sales/{name}/${action}`)(
       `a sale that is ${status}`,
       `/sales/drop/${action}`,
-      shows({ status }),
+      expectData({ status }),
     );
-  const selling: readonly Row[] = [
-    rowsOf(`POST /${definition.resource}`)(
+  const selling: readonly ApiTestRow[] = [
+    rowBuilderFor(`POST /${definition.resource}`)(
       "a sold-out item",
       `/${definition.resource}`,
-      shows({ name: "Rare" }),
+      expectData({ name: "Rare" }),
       {
         body: { name: "Rare", priceMinor: 1, quantity: 0 },
       },
     ),
-    rowsOf("POST /sales")("a sale", "/sales", shows({ status: "scheduled" }), {
+    rowBuilderFor("POST /sales")("a sale", "/sales", expectData({ status: "scheduled" }), {
       body: { name: "drop", items: ["Rare"], opensAt: "2100-01-01T00:00:00Z", presale: true },
     }),
-    rowsOf("PATCH /sales/{name}")("an earlier opening", "/sales/drop", shows({ status: "open" }), {
-      body: { opensAt: "2020-01-01T00:00:00Z" },
-    }),
-    rowsOf("POST /sales/{name}/admissions")(
+    rowBuilderFor("PATCH /sales/{name}")(
+      "an earlier opening",
+      "/sales/drop",
+      expectData({ status: "open" }),
+      {
+        body: { opensAt: "2020-01-01T00:00:00Z" },
+      },
+    ),
+    rowBuilderFor("POST /sales/{name}/admissions")(
       "an admission",
       "/sales/drop/admissions",
-      shows({ expiresIn: 120 }),
+      expectData({ expiresIn: 120 }),
       { body: { customer: "Al" } },
     ),
-    rowsOf("GET /sale-warnings")(
+    rowBuilderFor("GET /sale-warnings")(
       "the warnings",
       "/sale-warnings",
-      shows([{ kind: "no-units-per-buyer" }, { kind: "bypassed-terms" }]),
+      expectData([{ kind: "no-units-per-buyer" }, { kind: "bypassed-terms" }]),
     ),
-    rowsOf("GET /sales")("the sales", "/sales", shows([{ name: "drop" }])),
-    rowsOf("GET /sales/{name}")("one sale", "/sales/drop", shows({ available: 0 })),
-    rowsOf("GET /sales/{name}")("a missing sale", "/sales/none", refuses(404, "sale-not-found")),
-    rowsOf("POST /sales/{name}/queue")("a place", "/sales/drop/queue", shows({ status: "sold-out" }), {
-      body: { customer: "Bo" },
-    }),
-    hold("a hold without a ticket", "/holds", refuses(403, "not-admitted", { why: "no-ticket" }), {
+    rowBuilderFor("GET /sales")("the sales", "/sales", expectData([{ name: "drop" }])),
+    rowBuilderFor("GET /sales/{name}")("one sale", "/sales/drop", expectData({ available: 0 })),
+    rowBuilderFor("GET /sales/{name}")("a missing sale", "/sales/none", expectRefusal(404, "sale-not-found")),
+    rowBuilderFor("POST /sales/{name}/queue")(
+      "a place",
+      "/sales/drop/queue",
+      expectData({ status: "sold-out" }),
+      {
+        body: { customer: "Bo" },
+      },
+    ),
+    hold("a hold without a ticket", "/holds", expectRefusal(403, "not-admitted", { why: "no-ticket" }), {
       body: { name: "Rare", quantity: 1 },
       token: "",
     }),
     changeSale("pause", "paused"),
     changeSale("resume", "open"),
     changeSale("end", "ended"),
-    rowsOf("POST /waiting-list")("an entry", "/waiting-list", waits, {
+    rowBuilderFor("POST /waiting-list")("an entry", "/waiting-list", waits, {
       body: { name: "Rare", customer: "Bo" },
     }),
-    rowsOf("GET /waiting-list/{id}")("the entry", entryPath, waits),
-    rowsOf("DELETE /waiting-list/{id}")("its end", entryPath, shows({ status: "left" })),
-    rowsOf("POST /waiting-list/remove")("no entries", "/waiting-list/remove", shows({ removed: 0 }), {
-      body: { name: "Rare" },
-    }),
-    rowsOf("PATCH /waiting-list/offers")("a resumption", "/waiting-list/offers", shows({ paused: false }), {
-      body: { paused: false },
-    }),
-    rowsOf("GET /waiting-list/offers")("no pause", "/waiting-list/offers", shows({ paused: false })),
-    rowsOf("GET /waiting-list")("an empty list", "/waiting-list", shows([])),
+    rowBuilderFor("GET /waiting-list/{id}")("the entry", entryPath, waits),
+    rowBuilderFor("DELETE /waiting-list/{id}")("its end", entryPath, expectData({ status: "left" })),
+    rowBuilderFor("POST /waiting-list/remove")(
+      "no entries",
+      "/waiting-list/remove",
+      expectData({ removed: 0 }),
+      {
+        body: { name: "Rare" },
+      },
+    ),
+    rowBuilderFor("PATCH /waiting-list/offers")(
+      "a resumption",
+      "/waiting-list/offers",
+      expectData({ paused: false }),
+      {
+        body: { paused: false },
+      },
+    ),
+    rowBuilderFor("GET /waiting-list/offers")(
+      "no pause",
+      "/waiting-list/offers",
+      expectData({ paused: false }),
+    ),
+    rowBuilderFor("GET /waiting-list")("an empty list", "/waiting-list", expectData([])),
   ];
 
   const processes = [
@@ -533,12 +639,12 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
     { name: "frontend-1", role: "frontend", id: 1, up: true, address: "127.0.0.1" },
   ];
   const cluster = { market: definition.name, engine: "embedded", leader: "order-1", processes };
-  const operating: readonly Row[] = [
-    rowsOf("GET /leader")("the leader", "/leader", shows({ leader: "order-1", id: 1 })),
-    rowsOf("GET /cluster")("the processes", "/cluster", shows(cluster)),
-    rowsOf("GET /livez")("whether it is alive", "/livez", shows({})),
-    rowsOf("GET /readyz")("whether it is ready", "/readyz", shows({})),
-    rowsOf("GET /openapi.json")("its own description", "/openapi.json", {
+  const operating: readonly ApiTestRow[] = [
+    rowBuilderFor("GET /leader")("the leader", "/leader", expectData({ leader: "order-1", id: 1 })),
+    rowBuilderFor("GET /cluster")("the processes", "/cluster", expectData(cluster)),
+    rowBuilderFor("GET /livez")("whether it is alive", "/livez", expectData({})),
+    rowBuilderFor("GET /readyz")("whether it is ready", "/readyz", expectData({})),
+    rowBuilderFor("GET /openapi.json")("its own description", "/openapi.json", {
       status: 200,
       reply: { openapi: "3.1.0" },
     }),

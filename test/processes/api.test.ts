@@ -4,16 +4,16 @@
  */
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
-import { type Answer, call, metric } from "../../lab/harness/http.ts";
+import { type Answer, call, metricTotal } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import { apiTable, type Row } from "./api-table.test-support.ts";
+import { type ApiTestRow, buildApiTestTable } from "./api-table.test-support.ts";
 import { isFullDepth, startMarket } from "./market.test-support.ts";
 
-const token = "sesame";
+const operatorToken = "sesame";
 
 interface Body {
   readonly data?: unknown;
@@ -21,23 +21,23 @@ interface Body {
   readonly error?: { readonly reason: string; readonly message: string };
 }
 
-const bodyOf = ({ body }: Answer): Body => JSON.parse(body) as Body;
+const parseBody = ({ body }: Answer): Body => JSON.parse(body) as Body;
 
 /**
  * Sends the rows of the API test table, checks each reply, and records which operations and refusal reasons occurred.
  */
-class Asker {
+class ApiTableRunner {
   readonly #market: Market;
-  readonly calls = new Set<string>();
-  readonly refusals = new Set<string>();
-  #last: Body = {};
-  #keys = 0;
+  readonly coveredOperations = new Set<string>();
+  readonly coveredRefusals = new Set<string>();
+  #previousReply: Body = {};
+  #idempotencyKeyCount = 0;
 
   constructor(market: Market) {
     this.#market = market;
   }
 
-  async #send(row: Row, path: string, key: string | undefined): Promise<Answer> {
+  async #send(row: ApiTestRow, path: string, key: string | undefined): Promise<Answer> {
     const { body, type } = row;
     const method = row.call.slice(0, row.call.indexOf(" "));
     return await call(`${this.#market.url}${path}`, {
@@ -45,34 +45,34 @@ class Asker {
       ...(body !== undefined && (typeof body === "string" ? { text: body } : { body })),
       ...(type !== undefined && { type }),
       ...(key !== undefined && { key }),
-      ...(row.token !== "" && { token: row.token ?? token }),
+      ...(row.token !== "" && { token: row.token ?? operatorToken }),
     });
   }
 
-  async ask(row: Row): Promise<void> {
-    const path = typeof row.path === "string" ? row.path : row.path(this.#last);
+  async checkRow(row: ApiTestRow): Promise<void> {
+    const path = typeof row.path === "string" ? row.path : row.path(this.#previousReply);
     const changes = !row.call.startsWith("GET");
-    const key = changes ? (row.key ?? `key-${++this.#keys}`) : undefined;
+    const key = changes ? (row.key ?? `key-${++this.#idempotencyKeyCount}`) : undefined;
     const answer = await this.#send(row, path, key);
-    const body = bodyOf(answer);
+    const body = parseBody(answer);
     assert.equal(answer.status, row.status, answer.body.slice(0, 500));
     assert.partialDeepStrictEqual(body, row.reply);
     const { data } = row.reply as Body;
     if (Array.isArray(data)) assert.equal((body.data as readonly unknown[]).length, data.length);
-    this.calls.add(row.call);
+    this.coveredOperations.add(row.call);
     if (body.error !== undefined) {
-      this.refusals.add(body.error.reason);
+      this.coveredRefusals.add(body.error.reason);
       assert.ok(body.error.message.length > 10);
     }
     this.#checkHeaders(row, answer, key);
-    await this.#askAgain(row, path, key, answer);
-    this.#last = body;
+    await this.#repeatWithApiPrefix(row, path, key, answer);
+    this.#previousReply = body;
   }
 
   /**
    * Checks the position, timing, cache and idempotency headers. Only replies decided by the market's state have them.
    */
-  #checkHeaders({ call: what, status }: Row, { headers }: Answer, key: string | undefined): void {
+  #checkHeaders({ call: what, status }: ApiTestRow, { headers }: Answer, key: string | undefined): void {
     const decided = status === 200 || status === 404 || status === 409;
     const market = !/leader|caller|cluster|livez|readyz|metrics|openapi|forget|import|queue/.test(what);
     if (!decided || !market) return;
@@ -82,7 +82,12 @@ class Asker {
     else assert.equal(headers.get("idempotency-key"), key);
   }
 
-  async #askAgain(row: Row, path: string, key: string | undefined, first: Answer): Promise<void> {
+  async #repeatWithApiPrefix(
+    row: ApiTestRow,
+    path: string,
+    key: string | undefined,
+    first: Answer,
+  ): Promise<void> {
     const again = await this.#send(row, `/api${path}`, key);
     assert.equal(again.status, first.status);
     // Some replies differ each time: the cluster's status, and a buyer's arrival time in a queue.
@@ -92,17 +97,20 @@ class Asker {
   }
 }
 
-function started(t: TestContext, options: MarketOptions): Promise<Market> {
-  return startMarket(t, { orders: 1, catalogs: 1, environment: { BAZAAR_TOKEN: token }, ...options });
+function startApiMarket(t: TestContext, options: MarketOptions): Promise<Market> {
+  return startMarket(t, { orders: 1, catalogs: 1, environment: { BAZAAR_TOKEN: operatorToken }, ...options });
 }
 
 /** Checks that reads with `?atLeast=POSITION` wait until the market reaches that log position, and then succeed. */
-async function waitForPosition(market: Market, { resource, items }: MarketDefinition): Promise<void> {
+async function checkReadsWaitForPosition(
+  market: Market,
+  { resource, items }: MarketDefinition,
+): Promise<void> {
   const order = { body: { name: items[2]?.name, quantity: 1 } };
   const { headers } = await call(`${market.url}/orders`, order);
   const next = Number(headers.get("bazaar-position")) + 1;
   const paths = [`/${resource}/3`, `/${resource}`, "/orders/0", "/orders"];
-  const reading = paths.map((path) => call(`${market.url}${path}?atLeast=${next}`, { token }));
+  const reading = paths.map((path) => call(`${market.url}${path}?atLeast=${next}`, { token: operatorToken }));
   await call(`${market.url}/orders`, order);
   for (const answer of await Promise.all(reading)) assert.equal(answer.status, 200, answer.body);
 }
@@ -110,13 +118,13 @@ async function waitForPosition(market: Market, { resource, items }: MarketDefini
 /**
  * The number of maximum-size batches sent at once to overload the front-end. It is more than the front-end will queue.
  */
-const batchesRefused = 24;
+const overloadBatchCount = 24;
 
 /**
  * Provokes 504 (outcome unknown), 429 (overload) and 503 (unavailable), and returns their reasons. Kills the only
  * replica.
  */
-async function refuseForWantOfService(market: Market, { items }: MarketDefinition): Promise<string[]> {
+async function provokeOutageErrors(market: Market, { items }: MarketDefinition): Promise<string[]> {
   const url = `${market.url}/orders`;
   const order = { name: items[0]?.name, quantity: 1 };
   await market.pause("order-1");
@@ -124,25 +132,25 @@ async function refuseForWantOfService(market: Market, { items }: MarketDefinitio
   const { ordersPerBatch } = requestLimits;
   const orders = new Array(ordersPerBatch).fill(order);
   const batches = await Promise.all(
-    Array.from({ length: batchesRefused }, () => call(`${url}/batch`, { body: { orders } })),
+    Array.from({ length: overloadBatchCount }, () => call(`${url}/batch`, { body: { orders } })),
   );
   const tooMany = batches.find(({ status }) => status === 429);
   assert.ok(tooMany, "some batches are refused at once");
   const answers = [await unknown, ...batches];
   assert.equal(answers[0]?.status, 504);
   assert.match(answers[0]?.headers.get("idempotency-key") ?? "", /^bz-/);
-  await market.hold("order-1");
+  await market.killAndKeepDown("order-1");
   const unavailable = await eventually("orders to be refused at once", async () => {
     const answer = await call(url, { body: order });
     return answer.status === 503 && answer;
   });
   for (const answer of [tooMany, unavailable]) assert.equal(answer.headers.get("retry-after"), "1");
   assert.equal((await call(`${url}/0`)).status, 503);
-  return [...answers, unavailable].flatMap((answer) => bodyOf(answer).error?.reason ?? []);
+  return [...answers, unavailable].flatMap((answer) => parseBody(answer).error?.reason ?? []);
 }
 
 /** The refusal reasons that the OpenAPI description lists. The test must provoke each of them. */
-const refusals = [
+const documentedRefusals = [
   "malformed",
   "unauthorized",
   "invalid-token",
@@ -182,32 +190,34 @@ const refusals = [
  * A full-depth run tests every built-in market. A normal run tests `stocks` (buy and sell orders) and `toys` (buy
  * only).
  */
-const markets = [...builtinMarkets].filter(([name]) => isFullDepth || name === "stocks" || name === "toys");
+const testedMarkets = [...builtinMarkets].filter(
+  ([name]) => isFullDepth || name === "stocks" || name === "toys",
+);
 
 // These tests mostly wait for deadlines, so running them concurrently takes no longer than running one.
 describe("the HTTP API", { concurrency: true }, () => {
-  for (const [name, definition] of markets) {
+  for (const [name, definition] of testedMarkets) {
     const isStandalone = name === "toys";
     test(`the ${isStandalone ? "standalone " : ""}market ${name} answers every API operation as documented, and refuses invalid requests`, async (t) => {
-      const market = await started(t, {
+      const market = await startApiMarket(t, {
         // Disable automatic restocking, which would refill the table's sold-out item at an unpredictable moment.
         definition: { ...definition, restock: undefined },
         ...(isStandalone && { catalogs: 0, words: ["--standalone"] }),
       });
-      const asker = new Asker(market);
-      for (const row of apiTable(definition, isStandalone))
-        await t.test(`${row.call}: ${row.what}`, () => asker.ask(row));
+      const asker = new ApiTableRunner(market);
+      for (const row of buildApiTestTable(definition, isStandalone))
+        await t.test(`${row.call}: ${row.what}`, () => asker.checkRow(row));
       await t.test("the metrics are served as plain text", async () => {
-        assert.equal(await metric(market.url, "bazaar_replicas_connected", 1), 1);
-        asker.calls.add("GET /metrics");
+        assert.equal(await metricTotal(market.url, "bazaar_replicas_connected", 1), 1);
+        asker.coveredOperations.add("GET /metrics");
       });
       await t.test("the API reference is served as an HTML page", async () => {
         const page = await call(`${market.url}/openapi.html`);
         assert.match(page.headers.get("content-type") ?? "", /^text\/html/);
         assert.match(page.body, /fetch\("openapi\.json"\)/);
-        asker.calls.add("GET /openapi.html");
+        asker.coveredOperations.add("GET /openapi.html");
         assert.match((await call(`${market.url}/office`)).body, /<title>Bazaar back office/);
-        asker.calls.add("GET /office");
+        asker.coveredOperations.add("GET /office");
       });
       await t.test("the test table covers every API operation", async () => {
         const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body) as {
@@ -216,24 +226,25 @@ describe("the HTTP API", { concurrency: true }, () => {
         const described = Object.entries(paths).flatMap(([path, methods]) =>
           Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
         );
-        assert.deepEqual([...asker.calls].sort(), described.sort());
+        assert.deepEqual([...asker.coveredOperations].sort(), described.sort());
       });
       await t.test("a read with a minimum position waits until that position is applied", () =>
-        waitForPosition(market, definition),
+        checkReadsWaitForPosition(market, definition),
       );
-      assert.equal(await market.differences("--deep"), "");
+      assert.equal(await market.findReplicaDifferences("--deep"), "");
       // The outage test pauses the replica, which is impossible in a single-process market.
       if (isStandalone || (name !== "stocks" && !isFullDepth)) return;
       await t.test(
         "an unavailable or overloaded market says whether a request may have taken effect",
         async () => {
-          for (const reason of await refuseForWantOfService(market, definition)) asker.refusals.add(reason);
+          for (const reason of await provokeOutageErrors(market, definition))
+            asker.coveredRefusals.add(reason);
         },
       );
-      const possible = refusals.filter(
+      const possible = documentedRefusals.filter(
         (reason) => reason !== "side-not-allowed" || !definition.sides.includes("sell"),
       );
-      assert.deepEqual([...asker.refusals].sort(), [...possible].sort());
+      assert.deepEqual([...asker.coveredRefusals].sort(), [...possible].sort());
     });
   }
 });
@@ -242,15 +253,15 @@ test("a custom market limits the units per order, and restocks by its configured
   const rules = { maxPerOrder: 3, restock: { every: 1, when: 0, to: 7 } };
   const items = [{ name: "Rose", price: 4.5, quantity: 4 }];
   const definition = { name: "garden", resource: "plants", items, ...rules };
-  const { url } = await started(t, { definition });
+  const { url } = await startApiMarket(t, { definition });
   const buy = (quantity: number): Promise<Answer> =>
     call(`${url}/orders`, { body: { name: "rose", quantity } });
   const tooMany = await buy(4);
   assert.equal(tooMany.status, 409);
-  assert.partialDeepStrictEqual(bodyOf(tooMany).error, { reason: "max-quantity-exceeded", available: 3 });
+  assert.partialDeepStrictEqual(parseBody(tooMany).error, { reason: "max-quantity-exceeded", available: 3 });
   assert.deepEqual([(await buy(3)).status, (await buy(1)).status], [200, 200]);
   await eventually("it to be filled up", async () => {
-    const { data } = bodyOf(await call(`${url}/plants/Rose`));
+    const { data } = parseBody(await call(`${url}/plants/Rose`));
     return (data as { readonly quantity: number }).quantity === 7;
   });
 });

@@ -3,34 +3,34 @@ import assert from "node:assert/strict";
 import { globSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, dataOf, metric } from "../../lab/harness/http.ts";
+import { call, dataOf, metricTotal } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { caughtUp, waitForArchiveReport } from "./archive.test-support.ts";
-import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import { waitForArchiveReport, waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
+import { runSuccessfully, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 test("`archive copy` makes an archive with a truncated segment restorable again, and its warnings last until `archive acknowledge`", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const buy = async (): Promise<void> => {
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } }));
-    await caughtUp(market);
+    await waitUntilArchiveCaughtUp(market);
   };
-  await caughtUp(market);
+  await waitUntilArchiveCaughtUp(market);
   await buy();
   const segment = globSync(join(archive, "*/log/*/*/*.gz")).sort().at(-1) ?? "";
   await buy();
   truncateSync(segment, 10);
   const before = await bazaar("restore", archive, "--check");
   assert.match(before.stderr, /cannot be restored beyond.*archive copy/s);
-  await succeed(market, "archive", "copy");
+  await runSuccessfully(market, "archive", "copy");
   const after = await bazaar("restore", archive, "--check");
   assert.match(after.stdout, /items, 2 orders/);
   assert.doesNotMatch(after.stderr, /archive copy/);
   assert.match((await market.run("status")).stdout, /damaged file: log\/.* newest state does not need it/);
   assert.match(after.stdout, /^after a gap from/m);
   assert.match((await market.run("doctor")).stdout, /^warning +archive: The archive has a damaged file/m);
-  await succeed(market, "archive", "acknowledge");
+  await runSuccessfully(market, "archive", "acknowledge");
   await waitForArchiveReport(market, ({ acknowledged }) => acknowledged !== undefined);
   assert.match(
     (await market.run("doctor")).stdout,
@@ -38,11 +38,14 @@ test("`archive copy` makes an archive with a truncated segment restorable again,
   );
 
   await market.stop();
-  rmSync(join(archive, market.cluster), { recursive: true });
+  rmSync(join(archive, market.clusterName), { recursive: true });
   await market.up();
   await waitForArchiveReport(market, ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1);
   assert.match((await market.run("doctor")).stdout, /lost this market's folder.*archive\s+acknowledge/s);
-  await eventually("the metric", async () => (await metric(market.url, "bazaar_archive_warnings")) === 1);
-  await succeed(market, "archive", "acknowledge");
+  await eventually(
+    "the metric",
+    async () => (await metricTotal(market.url, "bazaar_archive_warnings")) === 1,
+  );
+  await runSuccessfully(market, "archive", "acknowledge");
   await waitForArchiveReport(market, ({ warnings }) => warnings?.length === 0);
 });

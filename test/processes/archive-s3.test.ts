@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { MockS3 } from "../../src/storage/archive/objects/mock-s3.test-support.ts";
-import { caughtUp } from "./archive.test-support.ts";
+import { waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 test("an S3 archive loses no order despite 403 replies for missing objects, rotated credentials, hanging requests and an outage", async (t) => {
@@ -25,7 +25,7 @@ test("an S3 archive loses no order despite 403 replies for missing objects, rota
   });
   const buy = async () =>
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } }));
-  await caughtUp(market);
+  await waitUntilArchiveCaughtUp(market);
 
   s3.fault = ({ headers }) =>
     headers.authorization?.includes("=new/")
@@ -33,9 +33,9 @@ test("an S3 archive loses no order despite 403 replies for missing objects, rota
       : { kind: "refused", status: 403, code: "InvalidAccessKeyId" };
   await buy();
   await buy();
-  await eventually("the warning", () => market.said.includes("InvalidAccessKeyId"));
+  await eventually("the warning", () => market.supervisorOutput.includes("InvalidAccessKeyId"));
   writeFileSync(keyFile, "new");
-  await caughtUp(market);
+  await waitUntilArchiveCaughtUp(market);
 
   s3.fault = () => ({ kind: "slow", ms: 3_600_000 });
   await buy();

@@ -30,7 +30,7 @@ export function waitForArchiveReport(
   return eventually(`an archive with ${holds}`, report, 90_000);
 }
 
-export const caughtUp = (market: Market): Promise<ArchiveStatus> =>
+export const waitUntilArchiveCaughtUp = (market: Market): Promise<ArchiveStatus> =>
   waitForArchiveReport(market, ({ isRestorable, lagMs, problem }) => isRestorable && lagMs === 0 && !problem);
 
 /**
@@ -49,7 +49,7 @@ export function backdateArchive(archive: string, byMs = 100_000): void {
  * Runs `bazaar restore` with `words`, and starts the restored market. Returns the market and the command's output
  * (`said`).
  */
-export async function startRestored(t: TestContext, words: readonly string[], options: MarketOptions = {}) {
+export async function restoreAndStart(t: TestContext, words: readonly string[], options: MarketOptions = {}) {
   const directory = join(temporaryDirectory(t), "data");
   const { code, stdout, stderr } = await bazaar("restore", ...words, "--orders", "1", "--data", directory);
   assert.equal(code, 0, stdout + stderr);
@@ -62,7 +62,7 @@ export async function startRestored(t: TestContext, words: readonly string[], op
 }
 
 /** Starts eight concurrent buyers that place orders until stopped, retrying each order until it is acknowledged. */
-function buy(hosts: readonly Market[]) {
+function startBuyers(hosts: readonly Market[]) {
   const acknowledged: { number: unknown; reference: string; atMs: number }[] = [];
   let isOver = false;
   const buyers = Array.from({ length: 8 }, async (_, buyer) => {
@@ -99,7 +99,7 @@ export async function checkRestoreAfterTotalLoss(
   host?: string,
 ) {
   const [first] = hosts;
-  const { acknowledged, stop } = buy(hosts);
+  const { acknowledged, stop } = startBuyers(hosts);
   const more = (): Promise<unknown> => {
     const goal = acknowledged.length + (isFullDepth ? 1_500 : 50);
     return eventually("more orders", () => acknowledged.length >= goal, 60_000);
@@ -108,7 +108,7 @@ export async function checkRestoreAfterTotalLoss(
   try {
     for (let kills = isFullDepth ? 3 : 1; kills > 0; kills--) {
       await more();
-      await first.strikeLeader("kill");
+      await first.killOrPauseLeader("kill");
       await first.untilHealthy();
     }
     await more();
@@ -122,7 +122,7 @@ export async function checkRestoreAfterTotalLoss(
     archivedMs -= (await waitForArchiveReport(first, () => true, host)).lagMs;
     // Kill the leader just before the total loss: the other replicas must archive the entries that it had not archived
     // yet.
-    await first.strikeLeader("kill");
+    await first.killOrPauseLeader("kill");
     await more();
     const { processes } = await first.status();
     lostMs = Date.now();
@@ -135,7 +135,7 @@ export async function checkRestoreAfterTotalLoss(
   }
   for (const { data } of hosts) rmSync(data, { recursive: true, maxRetries: 5 });
 
-  const { market } = await startRestored(t, [location]);
+  const { market } = await restoreAndStart(t, [location]);
   const { stdout } = await market.run("export", "orders", "--format", "jsonl");
   const rows = stdout
     .trim()
@@ -150,6 +150,6 @@ export async function checkRestoreAfterTotalLoss(
   );
   assert.ok(oldestLostMs >= archivedMs, "an order is lost that was reported as archived");
   if (isFullDepth) assert.ok(lostMs - oldestLostMs <= 5_000);
-  assert.equal(await market.differences("--deep"), "");
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
   return market;
 }

@@ -3,31 +3,31 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, dataOf, metric } from "../../lab/harness/http.ts";
+import { call, dataOf, metricTotal } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import {
-  caughtUp,
   checkRestoreAfterTotalLoss,
-  startRestored,
+  restoreAndStart,
   waitForArchiveReport,
+  waitUntilArchiveCaughtUp,
 } from "./archive.test-support.ts";
 import { Ledger } from "./ledger.test-support.ts";
-import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import { runSuccessfully, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 test("a market that loses all its data under load is restored from its archive with every archived order", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { catalogs: 0, words: ["--archive", archive] });
-  const original = market.cluster;
+  const original = market.clusterName;
   const restored = await checkRestoreAfterTotalLoss(t, [market], archive);
 
   await restored.stop();
   await restored.up({ standalone: true, words: ["--archive", archive] });
-  await caughtUp(restored);
-  assert.deepEqual(readdirSync(archive).sort(), [original, restored.cluster].sort());
+  await waitUntilArchiveCaughtUp(restored);
+  assert.deepEqual(readdirSync(archive).sort(), [original, restored.clusterName].sort());
   const { code, stderr } = await bazaar("restore", archive, "--check");
   assert.equal(code, 2);
-  assert.match(stderr, new RegExp(`has 2 markets.*\\n.*${restored.cluster} .*\\n.*${original} `));
-  const again = await bazaar("restore", join(archive, restored.cluster), "--check");
+  assert.match(stderr, new RegExp(`has 2 markets.*\\n.*${restored.clusterName} .*\\n.*${original} `));
+  const again = await bazaar("restore", join(archive, restored.clusterName), "--check");
   assert.equal(again.code, 0, again.stderr);
 });
 
@@ -38,7 +38,7 @@ test("a restore to just before a wrong import brings back the old prices, but ke
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, customer } }));
   const json = async (subcommand: string, ...words: string[]) =>
     JSON.parse((await market.run(subcommand, ...words, "--json")).stdout);
-  await caughtUp(market);
+  await waitUntilArchiveCaughtUp(market);
   await buy("ann");
   await buy("bob");
   const leaked = await json("key", "add", "leaked", "--scope", "admin");
@@ -46,16 +46,16 @@ test("a restore to just before a wrong import brings back the old prices, but ke
   const moment = new Date().toISOString();
 
   writeFileSync(market.file("wrong.csv"), "name,price\nFishCo,0.01\n");
-  await succeed(market, "import", market.file("wrong.csv"));
+  await runSuccessfully(market, "import", market.file("wrong.csv"));
   await buy("=cheap");
   await buy("ann");
   await call(`${market.url}/orders/1/cancel`, { body: {} });
-  await succeed(market, "forget-customer", "ann");
-  await succeed(market, "key", "revoke", `${leaked.id}`);
-  await succeed(market, "access", "private");
+  await runSuccessfully(market, "forget-customer", "ann");
+  await runSuccessfully(market, "key", "revoke", `${leaked.id}`);
+  await runSuccessfully(market, "access", "private");
   await market.stop();
 
-  const { market: earlier, said } = await startRestored(t, [archive, "--until", moment]);
+  const { market: earlier, said } = await restoreAndStart(t, [archive, "--until", moment]);
   assert.match(said, /2 orders\naccess +private\n.*dropped +2 later orders/s);
   assert.equal((await call(`${earlier.url}/stocks/FishCo`)).status, 401);
   assert.match((await earlier.run("key", "list")).stdout, /revoked.*leaked/);
@@ -78,19 +78,19 @@ test("a restore to just before a wrong import brings back the old prices, but ke
     market.file("undone"),
   );
   assert.match(undone.stdout, /because of --undo: 1, such as order 1\./, undone.stderr);
-  assert.equal(await earlier.differences("--deep"), "");
+  assert.equal(await earlier.findReplicaDifferences("--deep"), "");
 
   await t.test("the numbers of orders that a restore dropped are not reused", async () => {
-    await succeed(earlier, "access", "open");
+    await runSuccessfully(earlier, "access", "open");
     const orders = `${earlier.url}/orders`;
     assert.equal((await call(`${orders}?after=3`)).status, 200);
     assert.equal(dataOf(await call(orders, { body: { name: "FishCo", quantity: 1 } })).number, 4);
     assert.equal((await call(`${orders}/2`)).status, 404);
     assert.equal((await call(`${orders}/2/cancel`, { body: {} })).status, 404);
     assert.equal((await earlier.process("order-1")).orders, 3);
-    await succeed(earlier, "backup", earlier.file("with-gap"));
+    await runSuccessfully(earlier, "backup", earlier.file("with-gap"));
     assert.match((await bazaar("restore", earlier.file("with-gap"), "--check")).stdout, / 3 orders/);
-    assert.equal(await earlier.differences("--deep"), "");
+    assert.equal(await earlier.findReplicaDifferences("--deep"), "");
   });
 
   await t.test(
@@ -121,7 +121,7 @@ test("orders continue while the archive is unavailable, and the archive catches 
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } }));
   const restorable = async () =>
     /(\d+) orders/.exec((await bazaar("restore", archive, "--check")).stdout)?.[1];
-  await caughtUp(market);
+  await waitUntilArchiveCaughtUp(market);
   renameSync(archive, `${archive}.away`);
   await sell();
   await waitForArchiveReport(market, ({ problem }) => problem);
@@ -130,11 +130,11 @@ test("orders continue while the archive is unavailable, and the archive catches 
     /^The archive is not written: .* does not exist: mount its volume/m,
   );
   assert.match((await market.run("doctor")).stdout, /The archive is not written/);
-  assert.equal(await metric(market.url, "bazaar_archive_failing", 1), 1);
+  assert.equal(await metricTotal(market.url, "bazaar_archive_failing", 1), 1);
   assert.doesNotMatch((await call(`${market.url}/cluster`)).body, /archive/);
   await sell();
   renameSync(`${archive}.away`, archive);
-  await caughtUp(market);
+  await waitUntilArchiveCaughtUp(market);
   assert.equal(await restorable(), "2");
 
   // While the archive is away, place so many orders that the log is compacted past unarchived entries. That leaves a
@@ -143,11 +143,11 @@ test("orders continue while the archive is unavailable, and the archive catches 
   const timeline = await market.watch();
   const { lastIndex = 0 } = await market.process("order-1");
   const ledger = new Ledger(market);
-  while (!timeline.of("order-1", "log-compacted").some(({ through }) => through > lastIndex + 1))
-    await ledger.place(5);
+  while (!timeline.eventsOfKind("order-1", "log-compacted").some(({ through }) => through > lastIndex + 1))
+    await ledger.placeOrders(5);
   const { orders } = await market.process("order-1");
   await market.stop();
-  assert.match(market.said, /lacks the market's newest changes/);
+  assert.match(market.supervisorOutput, /lacks the market's newest changes/);
   await market.up();
   assert.equal(existsSync(archive), false);
   renameSync(`${archive}.away`, archive);

@@ -20,26 +20,26 @@ import { type Answer, call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { ordersOf } from "../proof/large-market.ts";
-import { isFullDepth, startMarket, succeed } from "./market.test-support.ts";
+import { countOrders } from "../proof/large-market.ts";
+import { isFullDepth, runSuccessfully, startMarket } from "./market.test-support.ts";
 
-async function order(market: Market, key?: string): Promise<Answer> {
+async function placeOrder(market: Market, key?: string): Promise<Answer> {
   const body = { name: "FishCo", quantity: 1, customer: "Ada" };
   return await call(`${market.url}/orders`, { body, ...(key !== undefined && { key }) });
 }
 
-function headerOf(answer: Answer, name: string): string {
+function requiredHeader(answer: Answer, name: string): string {
   return answer.headers.get(name) ?? assert.fail(`no ${name} in ${answer.body}`);
 }
 
-const positionOf = (answer: Answer): number => Number(headerOf(answer, "bazaar-position"));
+const replyPosition = (answer: Answer): number => Number(requiredHeader(answer, "bazaar-position"));
 
-async function placed(market: Market, orders: number): Promise<void> {
-  await eventually(`${orders} orders`, async () => (await ordersOf(market)) >= orders);
+async function waitForOrderCount(market: Market, orders: number): Promise<void> {
+  await eventually(`${orders} orders`, async () => (await countOrders(market)) >= orders);
 }
 
 /** Returns the CSV export of the replica `name`: all orders as they were at log position `position`. */
-async function exported(market: Market, name: string, position: number | string): Promise<string> {
+async function exportOrdersThrough(market: Market, name: string, position: number | string): Promise<string> {
   const { code, stdout, stderr } = await market.run("export", name, "--through", `${position}`);
   assert.equal(code, 0, stderr);
   return stdout;
@@ -47,17 +47,17 @@ async function exported(market: Market, name: string, position: number | string)
 
 test("a backup taken under load and during a failover restores every order acknowledged before it began", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
-  const early = await order(market, "early");
+  const early = await placeOrder(market, "early");
   // Export at a position that only ticks will reach. An idle replica does not flush ticks promptly, so `export` must
   // force it.
-  assert.match(await exported(market, "order-1", positionOf(early) + 4), /FishCo/);
+  assert.match(await exportOrdersThrough(market, "order-1", replyPosition(early) + 4), /FishCo/);
   const ordersMin = isFullDepth ? 400 : 100;
   const shopping = market.run("shop", "--iterations", `${isFullDepth ? 150 : 40}`, "--clients", "8");
-  await placed(market, ordersMin / 2);
-  await market.strikeLeader("kill");
+  await waitForOrderCount(market, ordersMin / 2);
+  await market.killOrPauseLeader("kill");
   const cancelled = await call(`${market.url}/orders/0/cancel`, { body: {} });
   assert.equal(cancelled.status, 200);
-  await placed(market, ordersMin);
+  await waitForOrderCount(market, ordersMin);
 
   await t.test(
     "every replica exports identical bytes for the same log position, even after it was killed or while it is stopped",
@@ -68,7 +68,7 @@ test("a backup taken under load and during a failover restores every order ackno
       );
       const replicas = ["order-1", "order-2", "order-3", "leader"];
       const [first = "", ...others] = await Promise.all(
-        replicas.map((name) => exported(market, name, through)),
+        replicas.map((name) => exportOrdersThrough(market, name, through)),
       );
       for (const [i, other] of others.entries()) assert.ok(other === first, `${replicas[i + 1]} differs`);
       const [header = "", ...rows] = first.trimEnd().split("\r\n");
@@ -77,12 +77,12 @@ test("a backup taken under load and during a failover restores every order ackno
       const numbers = rows.map((row) => Number(row.split(",")[0]));
       assert.deepEqual(numbers, [...rows.keys()], "these orders have one line each, and none is missing");
 
-      const at = positionOf(cancelled);
+      const at = replyPosition(cancelled);
       const statusAt = async (position: number) =>
-        (await exported(market, "order-3", position)).split("\r\n")[1]?.split(",")[5];
+        (await exportOrdersThrough(market, "order-3", position)).split("\r\n")[1]?.split(",")[5];
       assert.deepEqual([await statusAt(at - 1), await statusAt(at)], ["filled", "cancelled"]);
-      await market.hold("order-2");
-      assert.ok((await exported(market, "order-2", through)) === first);
+      await market.killAndKeepDown("order-2");
+      assert.ok((await exportOrdersThrough(market, "order-2", through)) === first);
       await market.start("order-2");
       const later = await market.run("export", "order-2", "--through", "99999999");
       assert.equal(later.code, 1);
@@ -90,47 +90,50 @@ test("a backup taken under load and during a failover restores every order ackno
     },
   );
 
-  const acknowledged = await order(market);
+  const acknowledged = await placeOrder(market);
   const file = market.file("market.bak");
   const taking = market.run("backup", file);
-  await market.strikeLeader("kill");
+  await market.killOrPauseLeader("kill");
   const { code, stderr } = await taking;
   assert.equal(code, 0, stderr);
   const [, orders = "", position = ""] = /(\d+) orders, as of position (\d+)/.exec(stderr) ?? [];
   assert.ok(Number(orders) > Number(dataOf(acknowledged).number), stderr);
   assert.equal((await shopping).code, 0);
-  const late = await order(market);
-  const before = await exported(market, "order-1", position);
+  const late = await placeOrder(market);
+  const before = await exportOrdersThrough(market, "order-1", position);
   await market.stop();
 
   const directory = market.file("restored");
   const restored = await bazaar("restore", file, "--data", directory);
   assert.equal(restored.code, 0, restored.stderr);
   const next = await startMarket(t, { catalogs: 1, prepare: (data) => renameSync(directory, data) });
-  assert.ok((await exported(next, "order-1", position)) === before, "the same orders, byte by byte");
+  assert.ok(
+    (await exportOrdersThrough(next, "order-1", position)) === before,
+    "the same orders, byte by byte",
+  );
 
-  const repeated = await order(next, "early");
+  const repeated = await placeOrder(next, "early");
   assert.deepEqual(dataOf(repeated), dataOf(early));
   assert.equal(repeated.headers.get("idempotent-replayed"), "true");
-  const lost = await order(next, headerOf(late, "idempotency-key"));
+  const lost = await placeOrder(next, requiredHeader(late, "idempotency-key"));
   assert.match(lost.body, /"idempotency-key-expired"/);
   for (const path of ["stocks", "stocks/FishCo", "orders", "orders/0"]) {
-    const read = await call(`${next.url}/${path}?atLeast=${positionOf(late)}`);
+    const read = await call(`${next.url}/${path}?atLeast=${replyPosition(late)}`);
     assert.equal(read.status, 410, read.body);
   }
-  const first = await order(next);
+  const first = await placeOrder(next);
   assert.equal(dataOf(first).number, Number(orders));
-  const known = await call(`${next.url}/orders?customer=Ada&atLeast=${positionOf(first)}`);
+  const known = await call(`${next.url}/orders?customer=Ada&atLeast=${replyPosition(first)}`);
   assert.match(known.body, new RegExp(`^{"data":\\[{"number":${orders},`));
   // Check that the restored replicas agree and survive a restart, although their databases came from a backup, not the
   // log.
   await next.untilHealthy();
-  assert.equal(await next.differences("--deep"), "");
+  assert.equal(await next.findReplicaDifferences("--deep"), "");
   await next.kill("order-1", "order-2", "order-3");
   await next.untilHealthy();
   // A replica that loses its data now needs a copy of a peer's state, because no log has the entries before the
   // restore.
-  await next.hold("order-1");
+  await next.killAndKeepDown("order-1");
   rmSync(next.replicaDirectory("order-1"), { recursive: true });
   await next.start("order-1");
   await next.untilHealthy();
@@ -139,17 +142,17 @@ test("a backup taken under load and during a failover restores every order ackno
 
 test("`backup` overwrites an existing file only with --force, and an interrupted `restore` can be run again", async (t) => {
   const market = await startMarket(t, { standalone: true });
-  await order(market, "mine");
+  await placeOrder(market, "mine");
   const file = market.file("one.bak");
-  await succeed(market, "backup", file);
+  await runSuccessfully(market, "backup", file);
   assert.equal(statSync(file).mode & 0o777, 0o600);
   const bytes = readFileSync(file);
   const again = await market.run("backup", file);
   assert.equal(again.code, 2);
   assert.match(again.stderr, /exists already/);
   assert.deepEqual(readFileSync(file), bytes);
-  await order(market);
-  await succeed(market, "backup", file, "--force", "--from", "order-1");
+  await placeOrder(market);
+  await runSuccessfully(market, "backup", file, "--force", "--from", "order-1");
   assert.notDeepEqual(readFileSync(file), bytes);
   assert.match((await market.run("backup", "-")).stdout, /^bazaar backup 2\n/);
   assert.equal((await market.run("backup", market.file("none/two.bak"))).code, 1);
@@ -183,6 +186,6 @@ test("`backup` overwrites an existing file only with --force, and an interrupted
   const restored = await bazaar("restore", file, "--data", directory, "--orders", `${replicas}`);
   assert.equal(restored.code, 0, restored.stderr);
   const next = await startMarket(t, { catalogs: 0, prepare: (data) => renameSync(directory, data) });
-  assert.equal((await order(next, "mine")).headers.get("idempotent-replayed"), "true");
+  assert.equal((await placeOrder(next, "mine")).headers.get("idempotent-replayed"), "true");
   assert.equal((await next.processes("order")).length, replicas);
 });

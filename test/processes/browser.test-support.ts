@@ -10,17 +10,17 @@ import { present } from "../../src/lib/assert.ts";
  * Uses the system's Chromium, which gets security updates, unlike a copy from npm. The lighter headless shell is
  * preferred.
  */
-const executablePath = findProgram("chromium-headless-shell") ?? findProgram("chromium");
+const chromiumPath = findProgram("chromium-headless-shell") ?? findProgram("chromium");
 
 /** The reason to skip browser tests, or `false` if Chromium is installed. */
-export const withoutChromium = executablePath === undefined && "chromium is not installed";
+export const skipWithoutChromium = chromiumPath === undefined && "chromium is not installed";
 
 /** Rebuilds the web pages, so that tests see the current sources, and then launches Chromium. */
 export async function launchChromium(): Promise<Browser> {
   await buildPages();
   const { chromium } = await import("playwright-core");
   return await chromium.launch({
-    executablePath: present(executablePath, "chromium"),
+    executablePath: present(chromiumPath, "chromium"),
     args: [
       "--disable-gpu",
       "--disable-quic",
@@ -37,7 +37,7 @@ export async function launchChromium(): Promise<Browser> {
  * requests, and requests to origins other than that of `address` and `otherOrigins`. With `expectsRefusals`, failed
  * requests are not errors.
  */
-export function watchPage(
+export function collectPageErrors(
   page: Page,
   address: string,
   wrong: string[],

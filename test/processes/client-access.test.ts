@@ -16,7 +16,7 @@ import { root } from "../../scripts/check.ts";
 import { BazaarClient, type ClientOptions, type Scope, signBuyerToken } from "../../src/client/index.ts";
 import { makeCertificate } from "../../src/lib/certificate.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { launchChromium, withoutChromium } from "./browser.test-support.ts";
+import { launchChromium, skipWithoutChromium } from "./browser.test-support.ts";
 import { cleanUp, shareMarket } from "./market.test-support.ts";
 
 const operatorToken = "the-operator's-token";
@@ -33,7 +33,7 @@ const market = shareMarket({
   environment: { BAZAAR_TOKEN: operatorToken },
 });
 
-function connect(t: TestContext, options: Partial<ClientOptions> = {}): BazaarClient {
+function createClient(t: TestContext, options: Partial<ClientOptions> = {}): BazaarClient {
   const client = new BazaarClient({ url: market().url, ...options });
   cleanUp(t, () => client.close());
   return client;
@@ -43,7 +43,7 @@ async function addKey(
   t: TestContext,
   scope: Scope,
 ): Promise<{ readonly id: number; readonly secret: string }> {
-  const added = await connect(t, { token: operatorToken }).addKey({ name: scope, scopes: [scope] });
+  const added = await createClient(t, { token: operatorToken }).addKey({ name: scope, scopes: [scope] });
   assert.ok(added.kind === "added");
   return { id: added.apiKey.id, secret: added.secret };
 }
@@ -55,9 +55,9 @@ async function listen(t: TestContext, server: Server, port = 0): Promise<number>
 }
 
 test("with the client library, an admin manages API keys and access settings, and the change feed reports these changes", async (t) => {
-  const admin = connect(t, { token: operatorToken });
+  const admin = createClient(t, { token: operatorToken });
   const { id, secret } = await addKey(t, "read");
-  const reader = connect(t, { token: secret });
+  const reader = createClient(t, { token: secret });
   assert.partialDeepStrictEqual(await admin.keys(), [
     { id, name: "read", scopes: ["read"], status: "active" },
   ]);
@@ -77,8 +77,8 @@ test("with the client library, an admin manages API keys and access settings, an
 
 test("the change feed attributes each stock change to the API key that made it, and includes its note", async (t) => {
   const { id, secret } = await addKey(t, "stock");
-  const stock = connect(t, { token: secret });
-  const checkout = connect(t, { token: (await addKey(t, "checkout")).secret });
+  const stock = createClient(t, { token: secret });
+  const checkout = createClient(t, { token: (await addKey(t, "checkout")).secret });
   await stock.addItem({ name: "Mate", sku: "m-1", priceMinor: 300, quantity: 5, note: "new" });
   assert.partialDeepStrictEqual(await checkout.item("Mate"), { item: { quantity: 5 } });
   await stock.changeItem("Mate", { delta: -1, note: "wet" });
@@ -94,7 +94,7 @@ test("the change feed attributes each stock change to the API key that made it, 
     "cancel-1",
   );
   assert.equal((await checkout.cancelOrder(bought.order.number, "cancel-2")).key, "cancel-2");
-  const { changes } = await connect(t, { token: operatorToken }).changes({ after: id });
+  const { changes } = await createClient(t, { token: operatorToken }).changes({ after: id });
   assert.partialDeepStrictEqual(changes, [
     { kind: "item-added", by: { key: "stock", keyId: id }, note: "new" },
     { note: "wet" },
@@ -106,7 +106,7 @@ test("the change feed attributes each stock change to the API key that made it, 
 
 test("the client returns a refusal when a buyer holds too many units, but waits and retries when the buyer is rate-limited", async (t) => {
   const { secret } = await addKey(t, "checkout");
-  const buyer = connect(t, { token: await signBuyerToken({ secret, customer: "ada" }) });
+  const buyer = createClient(t, { token: await signBuyerToken({ secret, customer: "ada" }) });
   assert.equal((await buyer.hold({ name: "Assam", quantity: 8, expiresIn: 20 })).kind, "held");
   const greedy = await buyer.hold({ name: "Assam", quantity: 3 });
   assert.ok(greedy.kind === "refused");
@@ -144,12 +144,12 @@ test("the client works through an HTTPS proxy with a path prefix, and sends noth
     token: (await addKey(t, "checkout")).secret,
   };
   const wish = { name: "Sencha", quantity: 1 };
-  await assert.rejects(connect(t, { ...options, deadlineMs: 500 }).order(wish), {
+  await assert.rejects(createClient(t, { ...options, deadlineMs: 500 }).order(wish), {
     code: "unreachable",
     definite: true,
   });
   setDefaultCACertificates([cert]);
-  const client = connect(t, options);
+  const client = createClient(t, options);
   assert.equal((await client.order(wish)).kind, "placed");
   assert.partialDeepStrictEqual(await client.item("Sencha"), { item: { quantity: 99 } });
 });
@@ -174,7 +174,7 @@ const pageScript = `
   };`;
 
 test("in a browser, a buyer can create, read and release holds, but cannot order", {
-  skip: withoutChromium,
+  skip: skipWithoutChromium,
 }, async (t) => {
   const { id, secret } = await addKey(t, "checkout");
   // With `platform: "browser"`, esbuild fails if the client imports any Node module, so this also checks for that.
@@ -216,7 +216,7 @@ test("in a browser, a buyer can create, read and release holds, but cannot order
   });
   assert.ok(outcome.waitMs > 500_000);
   const by = { key: "checkout", keyId: id, buyer: "bob" };
-  const { changes } = await connect(t, { token: operatorToken }).changes({ after: id, name: "Oolong" });
+  const { changes } = await createClient(t, { token: operatorToken }).changes({ after: id, name: "Oolong" });
   assert.partialDeepStrictEqual(changes, [
     { kind: "hold-made", by },
     { kind: "hold-ended", by },

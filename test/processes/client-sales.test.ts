@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { spareItems } from "../../lab/console/spare-items.ts";
+import { findItemsSafeToOrder } from "../../lab/console/items-safe-to-order.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import {
   BazaarClient,
@@ -16,7 +16,7 @@ import {
 } from "../../src/client/index.ts";
 import { cleanUp, shareMarket } from "./market.test-support.ts";
 
-const token = "the-operator's-token";
+const operatorToken = "the-operator's-token";
 const market = shareMarket({
   orders: 1,
   catalogs: 0,
@@ -28,10 +28,10 @@ const market = shareMarket({
     items: [{ name: "Lace", price: 1, quantity: 9 }],
   },
   words: ["--access", "shop"],
-  environment: { BAZAAR_TOKEN: token },
+  environment: { BAZAAR_TOKEN: operatorToken },
 });
 
-function connect(t: TestContext, options: Partial<ClientOptions>): BazaarClient {
+function createClient(t: TestContext, options: Partial<ClientOptions>): BazaarClient {
   const client = new BazaarClient({ url: market().url, ...options });
   cleanUp(t, () => client.close());
   return client;
@@ -41,29 +41,29 @@ function connect(t: TestContext, options: Partial<ClientOptions>): BazaarClient 
  * Creates an API key called `name`, and returns clients for the operator, the shop's server and its buyers. `feed`
  * returns the changes made since then.
  */
-async function openShop(t: TestContext, name: string) {
-  const admin = connect(t, { token });
+async function createShopClients(t: TestContext, name: string) {
+  const admin = createClient(t, { token: operatorToken });
   const added = await admin.addKey({ name, scopes: ["checkout"] });
   assert.ok(added.kind === "added");
   const { secret, apiKey } = added;
   return {
     admin,
-    server: connect(t, { token: secret }),
+    server: createClient(t, { token: secret }),
     buyer: (customer: string, options: Partial<ClientOptions> = {}) =>
-      connect(t, { token: () => signBuyerToken({ secret, customer }), ...options }),
+      createClient(t, { token: () => signBuyerToken({ secret, customer }), ...options }),
     feed: async (kinds: RegExp): Promise<Change[]> =>
       (await admin.changes({ after: apiKey.id })).changes.filter(({ kind }) => kinds.test(kind)),
   };
 }
 
-const paymentOf = ({ totalMinor, version = 1 }: Hold, reference: string): Payment => ({
+const paymentForHold = ({ totalMinor, version = 1 }: Hold, reference: string): Payment => ({
   reference,
   totalMinor,
   version,
 });
 
 test("a buyer's waiting-room ticket and live stock stream still work after the front-end crashes and restarts", async (t) => {
-  const { admin, server, buyer, feed } = await openShop(t, "sale");
+  const { admin, server, buyer, feed } = await createShopClients(t, "sale");
   const options = { size: "42" };
   await admin.addItem({ name: "Boot 42", product: "Boot", options, priceMinor: 900, quantity: 3 });
   const name = "autumn drop";
@@ -72,7 +72,7 @@ test("a buyer's waiting-room ticket and live stock stream still work after the f
   });
   assert.partialDeepStrictEqual(await admin.pauseSale(name), { sale: { status: "paused" } });
   assert.deepEqual(
-    (await spareItems({ url: market().url, token })).items.map((item) => item.name),
+    (await findItemsSafeToOrder({ url: market().url, token: operatorToken })).items.map((item) => item.name),
     ["Lace"],
   );
   const ada = buyer("ada", { deadlineMs: 1_500 });
@@ -82,7 +82,7 @@ test("a buyer's waiting-room ticket and live stock stream still work after the f
     sale: name,
     why: "no-ticket",
   });
-  const live = connect(t, {}).liveStock({ product: "Boot" });
+  const live = createClient(t, {}).liveStock({ product: "Boot" });
   assert.deepEqual((await live.next()).value.items, [{ name: "Boot 42", available: 3, held: 0, options }]);
 
   const first = await buyer("ada").queue(name);
@@ -94,7 +94,7 @@ test("a buyer's waiting-room ticket and live stock stream still work after the f
     onProgress: (reply) => void replies.push(reply),
     onInterruption: (failure) => void interruptions.push(failure),
   });
-  await market().hold("frontend-1");
+  await market().killAndKeepDown("frontend-1");
   await eventually("an interruption", () => interruptions.length > 0);
   await market().start("frontend-1");
   await admin.resumeSale(name);
@@ -128,7 +128,7 @@ test("a buyer's waiting-room ticket and live stock stream still work after the f
 });
 
 test("a restocked unit is offered to the first customer who is still on the waiting list", async (t) => {
-  const { admin, buyer, feed } = await openShop(t, "list");
+  const { admin, buyer, feed } = await createShopClients(t, "list");
   const name = "Clog";
   await admin.addItem({ name, priceMinor: 500, quantity: 0 });
   const [ada, bob] = [buyer("ada"), buyer("bob")];
@@ -156,7 +156,7 @@ test("a restocked unit is offered to the first customer who is still on the wait
 });
 
 test("settling a payment yields exactly one order or one refund, even when it is repeated with different idempotency keys", async (t) => {
-  const { admin, server, feed } = await openShop(t, "pay");
+  const { admin, server, feed } = await createShopClients(t, "pay");
   await admin.addItem({ name: "Sandal", priceMinor: 700, quantity: 1 });
   const endedHold = async (customer: string): Promise<Hold> => {
     const held = await server.hold({ name: "Sandal", quantity: 1, customer });
@@ -170,15 +170,15 @@ test("settling a payment yields exactly one order or one refund, even when it is
   };
   const refund = (cause: string): object => ({ outcome: "refund", cause });
   const [eve, joe] = [await endedHold("eve"), await endedHold("joe")];
-  await settles(eve, { ...paymentOf(eve, "short"), totalMinor: 699 }, refund("hold-changed"));
-  await settles(eve, paymentOf(eve, "first"), {
+  await settles(eve, { ...paymentForHold(eve, "short"), totalMinor: 699 }, refund("hold-changed"));
+  await settles(eve, paymentForHold(eve, "first"), {
     outcome: "ordered",
     order: { reference: "first", totalMinor: 700 },
   });
-  await settles(eve, paymentOf(eve, "second"), refund("paid-twice"));
-  await settles(joe, paymentOf(joe, "late"), refund("insufficient-stock"));
+  await settles(eve, paymentForHold(eve, "second"), refund("paid-twice"));
+  await settles(joe, paymentForHold(joe, "late"), refund("insufficient-stock"));
   await admin.changeItem("Sandal", { delta: 1 });
-  await settles(joe, paymentOf(joe, "late"), refund("insufficient-stock"));
+  await settles(joe, paymentForHold(joe, "late"), refund("insufficient-stock"));
   assert.partialDeepStrictEqual(await server.holdById(joe.id), { hold: { refundDue: true } });
   const [retaken, due, ...others] = await feed(/^hold-retaken|^refund-due/);
   assert.partialDeepStrictEqual(retaken, { kind: "hold-retaken", hold: { id: eve.id } });
@@ -193,21 +193,21 @@ test("settling a payment yields exactly one order or one refund, even when it is
     { reference: "short", cause: "hold-changed" },
     { reference: "second", cause: "paid-twice" },
   ]);
-  const repeated = await server.settlePayment(eve.id, { ...paymentOf(eve, "first"), totalMinor: 1 });
+  const repeated = await server.settlePayment(eve.id, { ...paymentForHold(eve, "first"), totalMinor: 1 });
   assert.ok(repeated.outcome === "ordered");
   await server.cancelOrder(repeated.order.number);
-  await settles(eve, paymentOf(eve, "first"), { outcome: "ordered", order: { status: "cancelled" } });
+  await settles(eve, paymentForHold(eve, "first"), { outcome: "ordered", order: { status: "cancelled" } });
 
   const undecided = { code: "undecided" };
-  await assert.rejects(server.settlePayment("0".repeat(32), paymentOf(eve, "first")), {
+  await assert.rejects(server.settlePayment("0".repeat(32), paymentForHold(eve, "first")), {
     ...undecided,
     status: 404,
   });
   const basket = await server.hold({ name: "Sandal", quantity: 1, reference: "basket" });
   assert.ok(basket.kind === "held");
   await server.confirmHold(basket.hold.id);
-  await assert.rejects(server.settlePayment(basket.hold.id, paymentOf(basket.hold, "only")), undecided);
+  await assert.rejects(server.settlePayment(basket.hold.id, paymentForHold(basket.hold, "only")), undecided);
   await admin.forgetCustomer("eve");
   for (const key of ["key-first", undefined])
-    await assert.rejects(server.settlePayment(eve.id, paymentOf(eve, "first"), key), undecided);
+    await assert.rejects(server.settlePayment(eve.id, paymentForHold(eve, "first"), key), undecided);
 });

@@ -11,18 +11,18 @@ import { storyTitles } from "../../lab/playground/protocol.ts";
 import { present } from "../../src/lib/assert.ts";
 import {
   assertAccessible,
+  collectPageErrors,
   launchChromium,
-  withoutChromium as skip,
-  watchPage,
+  skipWithoutChromium as skip,
 } from "./browser.test-support.ts";
-import { leaseWithinMs, shareMarket, startMarket, succeed } from "./market.test-support.ts";
+import { leaseTimeoutMs, runSuccessfully, shareMarket, startMarket } from "./market.test-support.ts";
 
-const evil = "<img src=x onerror=alert(1)>";
-const waitMs = 25_000;
+const htmlItemName = "<img src=x onerror=alert(1)>";
+const pageTimeoutMs = 25_000;
 
 const items = [
   { name: "Ticket", price: 25, quantity: 40 },
-  { name: evil, price: 1, quantity: 5 },
+  { name: htmlItemName, price: 1, quantity: 5 },
 ];
 const market = shareMarket({
   definition: { name: "tickets", resource: "tickets", currency: "EUR", sides: ["buy", "sell"], items },
@@ -31,12 +31,12 @@ const market = shareMarket({
 });
 
 let browser: Browser | undefined;
-let opened: Page | undefined;
-const page = (): Page => present(opened, "the page");
+let sharedPage: Page | undefined;
+const page = (): Page => present(sharedPage, "the page");
 /**
  * Collects page errors and cross-origin requests. Failed requests are not included, because these tests inject faults.
  */
-const wrong: string[] = [];
+const pageErrors: string[] = [];
 
 /**
  * Opens the console in a browser. The first test calls this, because the shared market starts only when the tests do.
@@ -44,18 +44,18 @@ const wrong: string[] = [];
 async function openPage(): Promise<void> {
   const address = await eventually(
     "the console's address",
-    () => /^console +(\S+)$/m.exec(market().said)?.[1],
+    () => /^console +(\S+)$/m.exec(market().supervisorOutput)?.[1],
   );
   browser = await launchChromium();
-  opened = await browser.newPage({ reducedMotion: "reduce" });
-  opened.setDefaultTimeout(waitMs);
-  watchPage(opened, address, wrong, { expectsRefusals: true });
-  await opened.goto(address);
+  sharedPage = await browser.newPage({ reducedMotion: "reduce" });
+  sharedPage.setDefaultTimeout(pageTimeoutMs);
+  collectPageErrors(sharedPage, address, pageErrors, { expectsRefusals: true });
+  await sharedPage.goto(address);
 }
 
 after(() => browser?.close());
 
-const show = (screen: string): Promise<void> =>
+const openScreen = (screen: string): Promise<void> =>
   page().getByRole("navigation").getByRole("link", { name: screen, exact: true }).click();
 
 test("the console shows the leader and a healthy market", { skip }, async () => {
@@ -70,14 +70,14 @@ test("the console shows the leader and a healthy market", { skip }, async () => 
       const row = page().getByRole("row", { name: new RegExp(`^${leader} leads`) });
       return (await page().getByText(`${leader} leads in term`).isVisible()) && (await row.isVisible());
     },
-    waitMs,
+    pageTimeoutMs,
   );
 });
 
 test('on the "Two buyers" screen, exactly one of two simultaneous buyers gets the last unit', {
   skip,
 }, async () => {
-  await show("Two buyers");
+  await openScreen("Two buyers");
   page().once("dialog", (dialog) => void dialog.dismiss());
   await page().getByRole("button", { name: "Leave only one" }).click();
   await page().getByRole("alert").getByText("Nothing was done.").waitFor();
@@ -96,14 +96,14 @@ test('on the "Two buyers" screen, exactly one of two simultaneous buyers gets th
 });
 
 test("an item name that contains HTML is displayed as plain text", { skip }, async () => {
-  await show("Items");
-  await page().getByRole("link", { name: evil, exact: true }).click();
-  await page().getByRole("heading", { name: evil, exact: true }).waitFor();
+  await openScreen("Items");
+  await page().getByRole("link", { name: htmlItemName, exact: true }).click();
+  await page().getByRole("heading", { name: htmlItemName, exact: true }).waitFor();
   assert.equal(await page().locator("img").count(), 0);
 });
 
 test("an order's page links to its trace through the cluster", { skip }, async () => {
-  await show("Orders");
+  await openScreen("Orders");
   await page().getByRole("link", { name: "#0" }).click();
   await page().reload();
   await page()
@@ -118,7 +118,7 @@ test("an order's page links to its trace through the cluster", { skip }, async (
 test("after the leader is killed, the console shows the outage, the next leader and the recovery", {
   skip,
 }, async () => {
-  await show("Break it");
+  await openScreen("Break it");
   page().once("dialog", (dialog) => void dialog.accept());
   await page().getByRole("button", { name: "Let them shop" }).click();
   await page()
@@ -127,7 +127,7 @@ test("after the leader is killed, the console shows the outage, the next leader 
   const timeline = await market().watch();
   const { leader, term } = await market().untilHealthy();
   await page().getByRole("button", { name: "Kill", exact: true }).click();
-  await show("Timeline");
+  await openScreen("Timeline");
   const events = page().getByRole("list", { name: "Events, newest first" });
   await events.getByText("was killed (SIGKILL)").first().waitFor();
   const next = await eventually("another leader", async () => {
@@ -139,9 +139,9 @@ test("after the leader is killed, the console shows the outage, the next leader 
   const { name } = await eventually("a restart", async () =>
     (await market().processes("order")).find(({ restarts }) => restarts === 1),
   );
-  const wasElected = timeline.of(name, "state-changed").some(({ state }) => state === "leader");
+  const wasElected = timeline.eventsOfKind(name, "state-changed").some(({ state }) => state === "leader");
   assert.ok(name === leader || wasElected, `${name} did not lead`);
-  await show("Processes");
+  await openScreen("Processes");
   await page()
     .getByRole("row", { name: new RegExp(`^${name} (follows|leads).* 1$`) })
     .waitFor();
@@ -149,7 +149,7 @@ test("after the leader is killed, the console shows the outage, the next leader 
 });
 
 test("the console shows a cut network link as a problem until the link is healed", { skip }, async () => {
-  await show("Break it");
+  await openScreen("Break it");
   await page().getByLabel("Which process?").selectOption("order-1");
   await page().getByLabel("from").selectOption("order-2");
   await page().getByRole("button", { name: "Cut", exact: true }).click();
@@ -163,11 +163,11 @@ test("the console shows a cut network link as a problem until the link is healed
 test("while the front-end is paused, the console marks data as stale and can resume the front-end", {
   skip,
 }, async () => {
-  await show("Two buyers");
+  await openScreen("Two buyers");
   await page().getByText("of Ticket left").waitFor();
-  await succeed(market(), "pause", "frontend-1");
+  await runSuccessfully(market(), "pause", "frontend-1");
   await page().getByRole("alert").getByText("Not up to date").waitFor();
-  await show("Processes");
+  await openScreen("Processes");
   await page().getByRole("heading", { name: "frontend-1 is paused" }).waitFor();
   await page().getByRole("button", { name: "Do it" }).click();
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
@@ -176,7 +176,7 @@ test("while the front-end is paused, the console marks data as stale and can res
 test("while simulated shoppers run, the Promises screen reports that the guarantees hold", {
   skip,
 }, async () => {
-  await show("Promises");
+  await openScreen("Promises");
   for (const name of ["Durable", "Exactly once", "Never oversold", "Linearizable"])
     await page()
       .getByRole("listitem")
@@ -191,10 +191,13 @@ test("while simulated shoppers run, the Promises screen reports that the guarant
 test("a violated guarantee is shown with the replies that prove the violation", { skip }, async (t) => {
   // The course systems' replication protocol loses orders if its leader dies before replicating them.
   const unsafe = await startMarket(t, { catalogs: 1, words: ["--log", "course", "--control", "--lab"] });
-  const address = await eventually("its console", () => /^console +(\S+)$/m.exec(unsafe.said)?.[1]);
+  const address = await eventually(
+    "its console",
+    () => /^console +(\S+)$/m.exec(unsafe.supervisorOutput)?.[1],
+  );
   const other = await present(browser, "the browser").newPage({ reducedMotion: "reduce" });
-  other.setDefaultTimeout(waitMs);
-  watchPage(other, address, wrong, { expectsRefusals: true });
+  other.setDefaultTimeout(pageTimeoutMs);
+  collectPageErrors(other, address, pageErrors, { expectsRefusals: true });
   await other.goto(address);
   const click = (name: string): Promise<void> => other.getByRole("button", { name, exact: true }).click();
   const choose = (name: string): Promise<void> =>
@@ -232,7 +235,7 @@ test("an order's trace shows its log entry, and the cache invalidation sent to t
     async () => {
       const body = { name: "Ticket", quantity: 1, type: "sell" };
       const { number } = dataOf(await call(`${market().url}/orders`, { body }));
-      await show("Trace an order");
+      await openScreen("Trace an order");
       await page().getByLabel("Order number").fill(`${number}`);
       await page().getByRole("button", { name: "Show", exact: true }).click();
       await page()
@@ -240,14 +243,14 @@ test("an order's trace shows its log entry, and the cache invalidation sent to t
         .waitFor();
       return (await page().getByText("which held a lease, to drop the items from its cache").count()) > 0;
     },
-    leaseWithinMs,
+    leaseTimeoutMs,
   );
 });
 
 test("the Replay screen's time slider shows how many orders existed at an earlier time", {
   skip,
 }, async () => {
-  await show("Replay");
+  await openScreen("Replay");
   const time = page().getByRole("slider", { name: "Time" });
   const ordersThen = async (): Promise<number> => {
     const text = await page()
@@ -277,11 +280,11 @@ test("axe finds no accessibility violation on any screen, and no external resour
     "Replay",
     "Lessons",
   ]) {
-    await show(screen);
+    await openScreen(screen);
     await page().getByRole("main").getByRole("heading", { level: 2 }).first().waitFor();
     await assertAccessible(page(), screen);
   }
-  assert.deepEqual(wrong, []);
+  assert.deepEqual(pageErrors, []);
 });
 
 test("the lessons link to every playground scenario, and the console serves the playground page", {

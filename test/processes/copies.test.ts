@@ -8,40 +8,40 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { present } from "../../src/lib/assert.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
-import { databaseDamages, surviveDatabaseDamage } from "./database-damage.test-support.ts";
+import { checkRecoveryFromDatabaseDamage, databaseDamages } from "./database-damage.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 import {
   assertReplicasAgree,
   compactLogsPast,
   type RecoveryFixture,
-  shareFixture,
-  shortLog,
-  whileOrdersFlow,
+  shareRecoveryFixture,
+  shortLogOptions,
+  whilePlacingOrders,
 } from "./recovery.test-support.ts";
 
-const scene = shareFixture({ catalogs: 0, ...shortLog });
+const recoveryFixture = shareRecoveryFixture({ catalogs: 0, ...shortLogOptions });
 
 /** Enough large orders that the snapshot is transferred in several ranges. */
-const wideOrders = isFullDepth ? 3_000 : 1_500;
+const largeOrderCount = isFullDepth ? 3_000 : 1_500;
 /**
  * How often to try to interrupt a state transfer. The transfer is short, and may finish before the test can kill
  * anything.
  */
-const attempts = 5;
+const interruptAttemptsMax = 5;
 
 /** Keeps a follower down until it can catch up only by copying another replica's state. */
-async function beLongAway({ market, ledger }: RecoveryFixture, victim: string): Promise<void> {
-  await market.hold(victim);
-  await ledger.place(wideOrders, { wide: true });
+async function keepDownUntilLogCompacted({ market, ledger }: RecoveryFixture, victim: string): Promise<void> {
+  await market.killAndKeepDown(victim);
+  await ledger.placeOrders(largeOrderCount, { wide: true });
   await compactLogsPast(market, ledger, victim);
 }
 
 test("a replica that was down until the entries it needs were compacted catches up by copying a peer's snapshot", async () => {
-  const { market, ledger } = scene();
+  const { market, ledger } = recoveryFixture();
   const timeline = await market.watch();
   const victim = present((await market.followers())[0], "a follower");
-  await beLongAway(scene(), victim);
-  await whileOrdersFlow(ledger, async () => {
+  await keepDownUntilLogCompacted(recoveryFixture(), victim);
+  await whilePlacingOrders(ledger, async () => {
     const installed = timeline.next(victim, "snapshot-installed");
     await market.start(victim);
     await installed;
@@ -49,13 +49,13 @@ test("a replica that was down until the entries it needs were compacted catches 
   });
   await assertReplicasAgree(market, ledger);
   const said = new RegExp(`^${victim}: installed the snapshot at position \\d+ from order-`, "m");
-  assert.match(market.said, said);
+  assert.match(market.supervisorOutput, said);
 });
 
 // These run only at full depth, because the unit tests in copy-state.test.ts also interrupt a copy on either side.
 for (const side of ["the source", "the replica itself"] as const) {
   fullTest(`a state transfer restarts if ${side} is killed in the middle`, async () => {
-    const { market, ledger } = scene();
+    const { market, ledger } = recoveryFixture();
     const timeline = await market.watch();
     const victim = present((await market.followers())[0], "a follower");
     /** Returns whether the copy was interrupted. */
@@ -64,36 +64,36 @@ for (const side of ["the source", "the replica itself"] as const) {
       void timeline.next(victim, "process-started").then(({ pid }) => pids.set(victim, pid));
       const begun = timeline.next(victim, "snapshot-started");
       const installed = timeline.next(victim, "snapshot-installed");
-      const before = timeline.of(victim, "snapshot-installed").length;
+      const before = timeline.eventsOfKind(victim, "snapshot-installed").length;
       await market.start(victim);
       const { from } = await begun;
       const killed = side === "the source" ? from : victim;
       const exited = timeline.next(killed, "process-exited");
       market.signal("SIGKILL", [{ pid: pids.get(killed) ?? null }]);
       await exited;
-      const isInTime = timeline.of(victim, "snapshot-installed").length === before;
+      const isInTime = timeline.eventsOfKind(victim, "snapshot-installed").length === before;
       await installed;
       await market.untilHealthy();
       return isInTime;
     };
     let isInterrupted = false;
-    for (let i = 0; i < attempts && !isInterrupted; i++) {
-      await beLongAway(scene(), victim);
-      await whileOrdersFlow(ledger, async () => {
+    for (let i = 0; i < interruptAttemptsMax && !isInterrupted; i++) {
+      await keepDownUntilLogCompacted(recoveryFixture(), victim);
+      await whilePlacingOrders(ledger, async () => {
         isInterrupted = await interrupt();
       });
     }
-    assert.ok(isInterrupted, `${attempts} copies were complete before anybody could be killed`);
+    assert.ok(isInterrupted, `${interruptAttemptsMax} copies were complete before anybody could be killed`);
     await assertReplicasAgree(market, ledger);
   });
 }
 
 for (const damage of databaseDamages.slice(0, isFullDepth ? 2 : 1)) {
   test(`a replica with a compacted log replaces a broken database by copying a peer's snapshot: ${damage.name}`, async () => {
-    const { market, ledger } = scene();
+    const { market, ledger } = recoveryFixture();
     const timeline = await market.watch();
-    const isCompacted = (name: string): boolean => timeline.of(name, "log-compacted").length > 0;
-    while (!(await market.followers()).every(isCompacted)) await ledger.place(5, { wide: true });
-    await surviveDatabaseDamage(damage, scene(), 1);
+    const isCompacted = (name: string): boolean => timeline.eventsOfKind(name, "log-compacted").length > 0;
+    while (!(await market.followers()).every(isCompacted)) await ledger.placeOrders(5, { wide: true });
+    await checkRecoveryFromDatabaseDamage(damage, recoveryFixture(), 1);
   });
 }

@@ -13,8 +13,8 @@ import { dialects } from "../../src/api/dialects/all.ts";
 import { present } from "../../src/lib/assert.ts";
 import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
-import { assertCall, conversations } from "./documented-calls.test-support.ts";
-import { startMarket, succeed } from "./market.test-support.ts";
+import { assertDocumentedReply, examplesByDialect } from "./documented-calls.test-support.ts";
+import { runSuccessfully, startMarket } from "./market.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
 
 test("`up --log course` warns that it is unsafe, and really loses an acknowledged order when an isolated leader dies", async (t) => {
@@ -23,7 +23,7 @@ test("`up --log course` warns that it is unsafe, and really loses an acknowledge
     const { status, body } = await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } });
     return [status, (JSON.parse(body) as { data?: { order_number: number } }).data?.order_number];
   };
-  assert.match(market.said, /UNSAFE, for teaching/);
+  assert.match(market.supervisorOutput, /UNSAFE, for teaching/);
   const { engine, leader, processes } = await market.status();
   assert.deepEqual([engine, leader], ["course", "order-3"]);
   assert.deepEqual(
@@ -33,7 +33,7 @@ test("`up --log course` warns that it is unsafe, and really loses an acknowledge
   assert.match((await market.run("status")).stdout, /order-3 leads \(log course: UNSAFE\)/);
 
   assert.deepEqual(await place(), [200, 0]);
-  await market.hold("order-3");
+  await market.killAndKeepDown("order-3");
   assert.deepEqual(await place(), [200, 1]);
   await eventually("order-2 to lead", async () => (await market.status()).leader === "order-2");
   await market.start("order-3");
@@ -43,15 +43,15 @@ test("`up --log course` warns that it is unsafe, and really loses an acknowledge
   assert.equal(log("order-3"), log("order-2"));
 
   // Reproduce the first of the protocol's five known flaws: the leader acknowledges an order that no other replica has.
-  await succeed(market, "cut", "order-2", "followers");
+  await runSuccessfully(market, "cut", "order-2", "followers");
   assert.deepEqual(await place(), [200, 2]);
-  await market.hold("order-2");
+  await market.killAndKeepDown("order-2");
   assert.equal((await call(`${market.url}/orders/2`)).status, 400, "asterix's status for an unknown order");
 
   const shown = await market.run("log", "show", "order-3");
   assert.equal(shown.code, 2);
   assert.match(shown.stderr, /orders\.log/);
-  await succeed(market, "down");
+  await runSuccessfully(market, "down");
 
   const other = await market.run("up", "--port", "0");
   assert.equal(other.code, 2);
@@ -67,10 +67,11 @@ for (const dialect of dialectNames) {
       dialect,
     );
     const { url } = system;
-    const { contentType, calls, leaderless } = conversations[dialect];
-    for (const call of calls) await assertCall(url, call, contentType, system.address("order-3").port);
+    const { contentType, calls, leaderless } = examplesByDialect[dialect];
+    for (const call of calls)
+      await assertDocumentedReply(url, call, contentType, system.address("order-3").port);
     for (const body of [null, [], { delta: "1" }, { cost: -1 }, { lines: [null], delta: 0.5 }]) {
-      const { status } = await system.call(dialect === "pygmy" ? "/update?item=1" : "/orders", body);
+      const { status } = await system.httpRequest(dialect === "pygmy" ? "/update?item=1" : "/orders", body);
       assert.equal(status, 400, JSON.stringify(body));
     }
 
@@ -79,9 +80,9 @@ for (const dialect of dialectNames) {
     await publishedClients[dialect](url);
 
     await system.stop("order-1");
-    assert.equal((await system.call("/api/orders/0")).status, 500);
+    assert.equal((await system.httpRequest("/api/orders/0")).status, 500);
     // Skip calls that expect 503: only Bazaar's own front-end uses that status, and the course implementation does not.
     for (const call of leaderless.filter(({ status }) => status !== 503))
-      await assertCall(url, call, contentType, undefined);
+      await assertDocumentedReply(url, call, contentType, undefined);
   });
 }

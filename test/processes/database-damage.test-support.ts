@@ -8,7 +8,7 @@ import type { Market } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
 import { assertReplicasAgree, type RecoveryFixture } from "./recovery.test-support.ts";
 
-export const databaseOf = (market: Market, name: string): string =>
+export const replicaDatabasePath = (market: Market, name: string): string =>
   join(market.replicaDirectory(name), "orders.sqlite");
 
 /** Applies an optional change, and checkpoints the database into a single file without a write-ahead log. */
@@ -22,14 +22,14 @@ export function alterDatabase(file: string, change?: string): void {
   }
 }
 
-interface Damage {
+interface DatabaseDamage {
   readonly name: string;
   readonly inflict: (file: string) => void;
   /** Whether the damage is detectable, in which case it must be reported. */
   readonly isNoticed: boolean;
 }
 
-export const databaseDamages: readonly Damage[] = [
+export const databaseDamages: readonly DatabaseDamage[] = [
   {
     name: "the whole file is overwritten with garbage",
     inflict: (file) => writeFileSync(file, readFileSync(file).fill(0xa5)),
@@ -52,27 +52,27 @@ export const databaseDamages: readonly Damage[] = [
  * Damages a stopped follower's database and restarts it. Asserts that it reports detectable damage, rebuilds the
  * database, and agrees with the other replicas. `copies` is the expected number of snapshots copied from peers.
  */
-export async function surviveDatabaseDamage(
-  { inflict, isNoticed }: Damage,
+export async function checkRecoveryFromDatabaseDamage(
+  { inflict, isNoticed }: DatabaseDamage,
   { market, ledger }: RecoveryFixture,
   copies: number,
 ): Promise<void> {
   const timeline = await market.watch();
-  await ledger.place(100, { wide: true });
+  await ledger.placeOrders(100, { wide: true });
   await market.untilHealthy();
   const victim = present((await market.followers())[0], "a follower");
-  await market.hold(victim);
-  const file = databaseOf(market, victim);
+  await market.killAndKeepDown(victim);
+  const file = replicaDatabasePath(market, victim);
   alterDatabase(file);
   inflict(file);
-  const started = timeline.of(victim, "recovery-started").length;
-  const copied = timeline.of(victim, "snapshot-installed").length;
+  const started = timeline.eventsOfKind(victim, "recovery-started").length;
+  const copied = timeline.eventsOfKind(victim, "snapshot-installed").length;
   assert.equal(dataOf(await call(`${market.url}/stocks/FishCo`)).name, "FishCo");
-  await ledger.place(5);
+  await ledger.placeOrders(5);
   const finished = isNoticed ? timeline.next(victim, "recovery-finished") : undefined;
   await market.start(victim);
   await assertReplicasAgree(market, ledger);
-  const reports = timeline.of(victim, "recovery-started").slice(started);
+  const reports = timeline.eventsOfKind(victim, "recovery-started").slice(started);
   assert.deepEqual(
     reports.map(({ what }) => what),
     isNoticed ? ["store"] : [],
@@ -81,5 +81,5 @@ export async function surviveDatabaseDamage(
     assert.match(reports[0]?.reason ?? "", /orders\.sqlite.*\. It was quarantined as .*\.set-aside-\d/);
     assert.equal((await finished).what, "store");
   }
-  assert.equal(timeline.of(victim, "snapshot-installed").length - copied, copies);
+  assert.equal(timeline.eventsOfKind(victim, "snapshot-installed").length - copied, copies);
 }

@@ -5,21 +5,21 @@
 import fs from "node:fs";
 import { registerHooks, syncBuiltinESMExports } from "node:module";
 
-const bugs: Readonly<Record<string, readonly [place: RegExp, replacement: string]>> = {
+const bugsByQuery: Readonly<Record<string, readonly [place: RegExp, replacement: string]>> = {
   // Bug: the front-end's cache ignores invalidations and pushed values.
   "?stale-cache": [/this\.cache\.(invalidate|changed)\(/g, "void ("],
   // Bug: every replica fails to store an order of 100 units. The databases stay equal, so comparing them cannot detect
   // it.
   "?lost-order": [/orders\d*\.add\(\[number/g, "if (arguments[0].lines[0].quantity !== 100) $&"],
 };
-const bug = bugs[new URL(import.meta.url).search];
+const selectedBug = bugsByQuery[new URL(import.meta.url).search];
 
 function injectBug<Source>(url: unknown, source: Source): Source | string {
-  if (bug === undefined || !/\/(leased-reads|write-group|bundles\/.*)\.[jt]s$/.test(String(url)))
+  if (selectedBug === undefined || !/\/(leased-reads|write-group|bundles\/.*)\.[jt]s$/.test(String(url)))
     return source;
   return Buffer.from(source as string)
     .toString()
-    .replace(...bug);
+    .replace(...selectedBug);
 }
 
 registerHooks({

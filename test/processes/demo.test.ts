@@ -6,25 +6,29 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { type TestContext, test } from "node:test";
-import { entry, exitOf, ownEnvironment } from "../../lab/harness/processes.ts";
+import {
+  bazaarScriptPath,
+  environmentWithoutBazaarSettings,
+  waitForExit,
+} from "../../lab/harness/processes.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
 
-const bugs = new URL("demo-bugs.test-support.ts", import.meta.url);
+const bugInjectorUrl = new URL("demo-bugs.test-support.ts", import.meta.url);
 
 /**
  * Runs `bazaar demo`, optionally with an injected bug, and returns its output. Checks the exit code and the clean-up.
  */
-async function demo(t: TestContext, words: readonly string[], bug?: string): Promise<string> {
+async function runDemo(t: TestContext, words: readonly string[], bug?: string): Promise<string> {
   const directory = temporaryDirectory(t);
   const planted = bug && {
-    NODE_OPTIONS: `--import ${bugs}?${bug}`,
+    NODE_OPTIONS: `--import ${bugInjectorUrl}?${bug}`,
   };
-  const child = spawn(process.execPath, [entry, "demo", ...words], {
-    env: { ...ownEnvironment(), ...planted, TMPDIR: directory },
+  const child = spawn(process.execPath, [bazaarScriptPath, "demo", ...words], {
+    env: { ...environmentWithoutBazaarSettings(), ...planted, TMPDIR: directory },
   });
   cleanUp(t, () => child.kill("SIGKILL"));
-  const { code, stdout, stderr } = await exitOf(child);
+  const { code, stdout, stderr } = await waitForExit(child);
   assert.equal(code, bug === undefined ? 0 : 3, stdout + stderr);
   assert.deepEqual(
     readdirSync(directory).filter((name) => name.startsWith("bazaar-market-")),
@@ -35,7 +39,7 @@ async function demo(t: TestContext, words: readonly string[], bug?: string): Pro
 
 test("`bazaar demo` passes, and prints each request's cache miss, replication, invalidation and the leader election", async (t) => {
   const one = ["--dialect", "flask"];
-  const output = await demo(t, byDepth(one, one, []));
+  const output = await runDemo(t, byDepth(one, one, []));
   for (const line of [
     /cache MISS: .* from catalog-1/,
     /acknowledgement of order-/,
@@ -48,13 +52,13 @@ test("`bazaar demo` passes, and prints each request's cache miss, replication, i
 });
 
 test("`bazaar demo` fails if an injected bug makes the front-end's cache stale", async (t) => {
-  const output = await demo(t, ["--dialect", "asterix"], "stale-cache");
+  const output = await runDemo(t, ["--dialect", "asterix"], "stale-cache");
   assert.match(output, /← 200 \{"data":\{"transaction_number":0,/);
   assert.match(output, /✗ The stock of "FishCo" must be \d+, but the reply shows \d+\./);
 });
 
 test("`bazaar demo` fails if an injected bug makes all replicas lose an order", async (t) => {
-  const output = await demo(t, ["--dialect", "toystore"], "lost-order");
+  const output = await runDemo(t, ["--dialect", "toystore"], "lost-order");
   assert.match(output, /restocks "tux" with 100 units/);
   assert.match(output, /✗ .*Each replica has exactly the \d orders that were acknowledged/);
 });

@@ -10,11 +10,11 @@ import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
 import { orderTimes } from "../../src/protocol/request-deadlines.ts";
-import { ordersOf } from "../proof/large-market.ts";
-import { assertCall, conversations } from "./documented-calls.test-support.ts";
-import { isFullDepth, leaseWithinMs, startMarket } from "./market.test-support.ts";
+import { countOrders } from "../proof/large-market.ts";
+import { assertDocumentedReply, examplesByDialect } from "./documented-calls.test-support.ts";
+import { isFullDepth, leaseTimeoutMs, startMarket } from "./market.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
-import { killLeader, Visitor } from "./visitor.test-support.ts";
+import { killLeaderAndAwaitOrders, ShopCommand } from "./visitor.test-support.ts";
 
 for (const dialect of dialectNames) {
   // A normal run tests failover only for asterix, because demo.test.ts and package.test.ts cover the other dialects.
@@ -26,12 +26,12 @@ for (const dialect of dialectNames) {
       words: ["--dialect", dialect],
     });
     const { url } = market;
-    const { contentType, calls, leaderless } = conversations[dialect];
+    const { contentType, calls, leaderless } = examplesByDialect[dialect];
     const { resource } = await market.status();
     for (const call of calls) {
       await t.test(`${call.ask} answers ${call.status}`, async () => {
         const held = async (): Promise<void> =>
-          assertCall(url, call, contentType, (await market.process(await market.leader())).port);
+          assertDocumentedReply(url, call, contentType, (await market.process(await market.leader())).port);
         if (call.kept === undefined) return await held();
         // Retry, because the front-end caches a read only while it has a lease, which it may briefly lose on a busy
         // machine.
@@ -40,7 +40,7 @@ for (const dialect of dialectNames) {
             () => true,
             () => false,
           );
-        await eventually(`${call.kept} to be cached`, isHeld, leaseWithinMs);
+        await eventually(`${call.kept} to be cached`, isHeld, leaseTimeoutMs);
       });
     }
 
@@ -56,17 +56,18 @@ for (const dialect of dialectNames) {
     await t.test(
       `\`bazaar shop\` in this dialect ${does}, and learns the outcome of every order`,
       async (t) => {
-        const before = await ordersOf(market);
+        const before = await countOrders(market);
         // Buy few units at a time, because the book market has only 35 copies.
-        const visitor = new Visitor(t, market, "--dialect", dialect, "--quantity", "1", "--rate", "10");
-        await eventually("the first orders", async () => (await ordersOf(market)) > before + 1);
-        if (hasFailover) await killLeader(market, 1);
-        const { ordersUnknown, ordersPlaced } = await visitor.leave();
-        assert.deepEqual([ordersUnknown, ordersPlaced], [0, (await ordersOf(market)) - before]);
+        const visitor = new ShopCommand(t, market, "--dialect", dialect, "--quantity", "1", "--rate", "10");
+        await eventually("the first orders", async () => (await countOrders(market)) > before + 1);
+        if (hasFailover) await killLeaderAndAwaitOrders(market, 1);
+        const { ordersUnknown, ordersPlaced } = await visitor.stopAndVerify();
+        assert.deepEqual([ordersUnknown, ordersPlaced], [0, (await countOrders(market)) - before]);
       },
     );
 
-    for (const name of hasFailover ? await market.followers() : ["order-1"]) await market.hold(name);
+    for (const name of hasFailover ? await market.followers() : ["order-1"])
+      await market.killAndKeepDown(name);
     // Wait until the front-end knows that there is no leader. An earlier order would correctly wait for the next leader.
     const isLost = async (): Promise<boolean> => {
       const { headers } = await call(`${url}/api/${resource}?consistency=stale`);
@@ -75,7 +76,7 @@ for (const dialect of dialectNames) {
     await eventually("no leader to be known for long", isLost);
     for (const call of leaderless) {
       await t.test(`${call.ask} answers ${call.status} without a leader`, async () => {
-        await assertCall(url, call, contentType, undefined);
+        await assertDocumentedReply(url, call, contentType, undefined);
       });
     }
   });

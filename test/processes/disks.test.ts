@@ -8,47 +8,47 @@ import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { type Answer, call, seriesOf } from "../../lab/harness/http.ts";
+import { type Answer, call, metricByProcess } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { unmountAtEnd } from "../../lab/harness/mounted-disk.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { cannotMount, ResizableDisk } from "../../lab/torture/resizable-disk.ts";
+import { ResizableDisk, whyCannotMount } from "../../lab/torture/resizable-disk.ts";
 import { present } from "../../src/lib/assert.ts";
 import type { Ledger } from "./ledger.test-support.ts";
 import { cleanUp, isFullDepth } from "./market.test-support.ts";
 import {
   assertReplicasAgree,
-  openFixture,
-  preferredReplicaLeads,
-  shortLog,
+  makePreferredReplicaLeader,
+  shortLogOptions,
+  startRecoveryFixture,
   waitForReplicaMessage,
 } from "./recovery.test-support.ts";
 
-const smallMebibytes = 8;
-const ordersAtOnce = 10;
+const smallDiskMebibytes = 8;
+const concurrentOrders = 10;
 /** How many rounds of orders are placed between two checks of whether the disk is full. */
-const roundsPerLook = 10;
+const roundsPerDiskCheck = 10;
 
 /** Mounts a small file system, which is unmounted after the test's market has stopped. */
-function smallDisk(t: TestContext): ResizableDisk {
-  const disk = new ResizableDisk(smallMebibytes);
+function mountSmallDisk(t: TestContext): ResizableDisk {
+  const disk = new ResizableDisk(smallDiskMebibytes);
   cleanUp(t, () => disk.unmount());
   return disk;
 }
 
-async function reportsFull(market: Market, name: string): Promise<void> {
+async function waitForDiskFullReport(market: Market, name: string): Promise<void> {
   await eventually(`${name} to report a full disk`, async () => (await market.process(name)).diskFull);
   assert.match((await market.run("status")).stdout, new RegExp(`^${name}: the disk is full`, "m"));
   await waitForReplicaMessage(market, name, /its disk is full/);
 }
 
-async function reportsSpace(market: Market, name: string): Promise<void> {
+async function waitForFreeSpaceReport(market: Market, name: string): Promise<void> {
   await eventually(`${name} to have space`, async () => (await market.process(name)).diskFull === undefined);
   await waitForReplicaMessage(market, name, /its disk has free space again/);
 }
 
 /** Asserts that reads work. It retries, because a front-end that has just lost its leader may refuse one read. */
-async function readsWork(market: Market, ledger: Ledger): Promise<void> {
+async function assertReadsWork(market: Market, ledger: Ledger): Promise<void> {
   const isAnswered = async () => (await call(`${market.url}/stocks/FishCo`)).status === 200;
   await eventually("a read to be answered", isAnswered);
   await ledger.verify();
@@ -57,13 +57,13 @@ async function readsWork(market: Market, ledger: Ledger): Promise<void> {
 // This runs only at full depth, because `bazaar torture` also fills followers' disks.
 if (isFullDepth) {
   test("a follower with a full disk reports it while orders continue, and catches up when space is freed", {
-    skip: cannotMount,
+    skip: whyCannotMount,
   }, async (t) => {
-    const disk = smallDisk(t);
-    const { market, ledger } = await openFixture(t, shortLog);
-    await ledger.place(100);
+    const disk = mountSmallDisk(t);
+    const { market, ledger } = await startRecoveryFixture(t, shortLogOptions);
+    await ledger.placeOrders(100);
     const victim = present((await market.followers())[0], "a follower");
-    await market.hold(victim);
+    await market.killAndKeepDown(victim);
     market.moveReplica(victim, disk.path);
     await market.start(victim);
     await market.untilHealthy();
@@ -72,23 +72,23 @@ if (isFullDepth) {
 
     disk.fill(0);
     await eventually(`${victim} to be full`, async () => {
-      await ledger.place(20, { wide: true });
+      await ledger.placeOrders(20, { wide: true });
       return (await market.process(victim)).diskFull;
     });
-    await reportsFull(market, victim);
-    await ledger.place(500);
+    await waitForDiskFullReport(market, victim);
+    await ledger.placeOrders(500);
     assert.equal((await market.process(victim)).life, "ready");
 
     // A restarting replica needs disk space too, and waits for it.
-    const reports = (): number => timeline.of(victim, "disk-full").length;
+    const reports = (): number => timeline.eventsOfKind(victim, "disk-full").length;
     const before = reports();
     await market.kill(victim);
     await eventually(`${victim} to wait for space`, () => reports() > before);
-    await ledger.place(100);
+    await ledger.placeOrders(100);
     assert.equal((await market.process(victim)).life, "starting");
 
     disk.free();
-    await reportsSpace(market, victim);
+    await waitForFreeSpaceReport(market, victim);
     await assertReplicasAgree(market, ledger);
     assert.equal(reports(), 2, "one for each incarnation");
     assert.equal((await market.process(victim)).restarts, restarts + 1);
@@ -96,21 +96,21 @@ if (isFullDepth) {
 }
 
 test("when the disk shared by all replicas is full, orders are refused and reads continue, and orders resume once space is freed", {
-  skip: cannotMount,
+  skip: whyCannotMount,
 }, async (t) => {
-  const disk = smallDisk(t);
-  const { market, ledger } = await openFixture(t, { ...shortLog, parent: disk.path });
-  disk.fill((smallMebibytes * 1024 * 1024) / 2);
+  const disk = mountSmallDisk(t);
+  const { market, ledger } = await startRecoveryFixture(t, { ...shortLogOptions, parent: disk.path });
+  disk.fill((smallDiskMebibytes * 1024 * 1024) / 2);
   const together = (): Promise<readonly Answer[]> =>
-    Promise.all(Array.from({ length: ordersAtOnce }, () => ledger.attempt({ wide: true })));
+    Promise.all(Array.from({ length: concurrentOrders }, () => ledger.tryOneOrder({ wide: true })));
   const fullReplica = async (except?: string): Promise<string | undefined> =>
     (await market.processes("order")).find(({ name, diskFull }) => diskFull && name !== except)?.name;
   const fillUp = async (): Promise<string | undefined> => {
-    for (let round = 0; round < roundsPerLook; round++) await together();
+    for (let round = 0; round < roundsPerDiskCheck; round++) await together();
     return await fullReplica();
   };
   const first = await eventually("the disk to be full", fillUp, 60_000);
-  await reportsFull(market, first);
+  await waitForDiskFullReport(market, first);
   // Fill the disk completely, because log compaction may have freed space for more orders. Orders in flight while the
   // disk fills and the leader steps down may have an unknown outcome. Later orders must get a definite refusal (503).
   disk.fill(0);
@@ -118,43 +118,43 @@ test("when the disk shared by all replicas is full, orders are refused and reads
   await eventually("every order to be refused", areRefused, 60_000);
   const readiness = () => call(`${market.url}/readyz`);
   await eventually("the market not to be ready", async () => /disks are full/.test((await readiness()).body));
-  await readsWork(market, ledger);
+  await assertReadsWork(market, ledger);
 
   const leader = await market.leader();
   // Failover must work on a full disk: each replica reserves enough space to vote, and to serve reads as the new
   // leader.
   await market.kill(leader);
-  await market.leaderAfter(leader);
-  await readsWork(market, ledger);
+  await market.waitForLeaderOtherThan(leader);
+  await assertReadsWork(market, ledger);
   for (const { name, restarts } of (await market.status()).processes) {
     assert.equal(restarts, name === leader ? 1 : 0, name);
   }
   const other = await eventually("another one with a full disk", () => fullReplica(leader));
-  await reportsFull(market, other);
+  await waitForDiskFullReport(market, other);
 
   disk.free();
-  await reportsSpace(market, other);
-  await eventually("orders to be accepted again", async () => (await ledger.attempt()).status === 200);
+  await waitForFreeSpaceReport(market, other);
+  await eventually("orders to be accepted again", async () => (await ledger.tryOneOrder()).status === 200);
   await eventually("the market to be ready", async () => (await readiness()).status === 200);
-  await ledger.place(100);
+  await ledger.placeOrders(100);
   await assertReplicasAgree(market, ledger);
 });
 
-const succeeds = (command: string, ...words: string[]): boolean =>
+const commandSucceeds = (command: string, ...words: string[]): boolean =>
   spawnSync(command, words, { stdio: "ignore" }).status === 0;
 
-const cannotFreeze: string | false =
-  cannotMount === false &&
-  succeeds("losetup", "--find") &&
-  succeeds("mkfs.ext4", "-V") &&
-  succeeds("fsfreeze", "--version")
+const skipWithoutFsfreeze: string | false =
+  whyCannotMount === false &&
+  commandSucceeds("losetup", "--find") &&
+  commandSucceeds("mkfs.ext4", "-V") &&
+  commandSucceeds("fsfreeze", "--version")
     ? false
     : "needs Linux, root, a free loop device, mkfs.ext4 and fsfreeze";
 
 /**
  * Mounts a file system for `fsfreeze`. While it is frozen, processes that write to it block, and cannot even be killed.
  */
-function mountFreezable(t: TestContext, mebibytes: number): string {
+function mountFreezableDisk(t: TestContext, mebibytes: number): string {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-frozen-"));
   const [image, path] = [join(directory, "image"), join(directory, "disk")];
   mkdirSync(path);
@@ -171,24 +171,24 @@ function mountFreezable(t: TestContext, mebibytes: number): string {
 }
 
 test("orders continue while the leader's disk hangs, and that replica catches up when its disk responds again", {
-  skip: cannotFreeze,
+  skip: skipWithoutFsfreeze,
 }, async (t) => {
-  const { market, ledger } = await openFixture(t, shortLog);
+  const { market, ledger } = await startRecoveryFixture(t, shortLogOptions);
   // Mount after starting the market, so that clean-up thaws the disk first: a process blocked on it cannot be killed.
-  const disk = mountFreezable(t, 64);
+  const disk = mountFreezableDisk(t, 64);
   const freeze = (how: "-f" | "-u"): unknown => execFileSync("fsfreeze", [how, disk]);
   const victim = "order-3";
-  await market.hold(victim);
+  await market.killAndKeepDown(victim);
   market.moveReplica(victim, disk);
   await market.start(victim);
-  await preferredReplicaLeads(market);
-  await ledger.place(20);
+  await makePreferredReplicaLeader(market);
+  await ledger.placeOrders(20);
 
   freeze("-f");
-  await ledger.place(100);
+  await ledger.placeOrders(100);
   assert.notEqual(await market.leader(), victim);
   await eventually("the metric to show it", async () => {
-    const pending = await seriesOf(market.url, "bazaar_log_write_pending_seconds");
+    const pending = await metricByProcess(market.url, "bazaar_log_write_pending_seconds");
     return (pending.get(victim) ?? 0) > 1;
   });
   const { stdout } = await market.run("status");
@@ -200,10 +200,10 @@ test("orders continue while the leader's disk hangs, and that replica catches up
   await assertReplicasAgree(market, ledger);
 
   freeze("-f");
-  await ledger.place(20);
+  await ledger.placeOrders(20);
   await market.stop();
-  assert.match(market.said, new RegExp(`^${victim}: was killed but has not exited`, "m"));
-  assert.match(market.said, /^stopped$/m);
+  assert.match(market.supervisorOutput, new RegExp(`^${victim}: was killed but has not exited`, "m"));
+  assert.match(market.supervisorOutput, /^stopped$/m);
   freeze("-u");
   await market.up();
   await assertReplicasAgree(market, ledger);

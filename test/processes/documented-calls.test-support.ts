@@ -19,7 +19,7 @@ export interface DocumentedCall {
   readonly kept?: string;
 }
 
-export interface Conversation {
+export interface DialectExamples {
   /** The Content-Type header that this system's clients send, or undefined if they send none. */
   readonly contentType?: string;
   readonly calls: readonly DocumentedCall[];
@@ -27,30 +27,30 @@ export interface Conversation {
   readonly leaderless: readonly DocumentedCall[];
 }
 
-/** A placeholder in expected replies, which `assertCall` replaces with the current leader's port. */
-const leaderPort = "the leader's port";
+/** A placeholder in expected replies, which `assertDocumentedReply` replaces with the current leader's port. */
+const leaderPortPlaceholder = "the leader's port";
 
-const get = (path: string, reply: unknown, status = 200): DocumentedCall => {
+const documentedGet = (path: string, reply: unknown, status = 200): DocumentedCall => {
   return { ask: `GET ${path}`, status, reply };
 };
-const post = (path: string, body: object, reply: unknown, status = 200): DocumentedCall => {
+const documentedPost = (path: string, body: object, reply: unknown, status = 200): DocumentedCall => {
   return { ask: `POST ${path}`, body, status, reply };
 };
 
-const titles = {
+const bookTitles = {
   cooking: "Cooking for the Impatient Graduate Student",
   grade: "How to get a good grade in 677 in 20 minutes a day",
   project: "How to finish Project 3 on time",
   rpcs: "RPCs for Dummies",
 };
-const cooking = { id: 4, title: titles.cooking, topic: "gs", cost: 400 };
-const grade = { id: 1, title: titles.grade, topic: "ds", cost: 100 };
-const project = { id: 5, title: titles.project, topic: "ds", cost: 200 };
-const rpcs = { id: 2, title: titles.rpcs, topic: "ds", cost: 200 };
-const bought = ({ id, title }: { readonly id: number; readonly title: string }): DocumentedCall =>
-  get(`/buy?item=${id}`, `Bought ${title}`);
+const cookingBook = { id: 4, title: bookTitles.cooking, topic: "gs", cost: 400 };
+const gradeBook = { id: 1, title: bookTitles.grade, topic: "ds", cost: 100 };
+const projectBook = { id: 5, title: bookTitles.project, topic: "ds", cost: 200 };
+const rpcsBook = { id: 2, title: bookTitles.rpcs, topic: "ds", cost: 200 };
+const successfulBuyCall = ({ id, title }: { readonly id: number; readonly title: string }): DocumentedCall =>
+  documentedGet(`/buy?item=${id}`, `Bought ${title}`);
 
-const boars = (quantity: number) => ({ data: { name: "BoarCo", price: 28.59, quantity } });
+const boarStockReply = (quantity: number) => ({ data: { name: "BoarCo", price: 28.59, quantity } });
 const boarOrder = { name: "BoarCo", type: "buy", quantity: 34 };
 const menhirOrder = { name: "MenhirCo", type: "sell", quantity: 13 };
 const stock1 = { stock_name: "Stock1", price: 9.99 };
@@ -59,28 +59,33 @@ const flaskOrder = (trade_type: string, quantity: number, stock_name = "Stock1")
   trade_type,
   quantity,
 });
-const failed = { order_no: -1, message: "Trade failed!" };
+const tradeFailedReply = { order_no: -1, message: "Trade failed!" };
 
-export const conversations: Readonly<Record<DialectName, Conversation>> = {
+export const examplesByDialect: Readonly<Record<DialectName, DialectExamples>> = {
   asterix: {
     contentType: "application/json",
     calls: [
-      get("/stocks/BoarCo", boars(1_000)),
-      post("/orders", boarOrder, { data: { transaction_number: 0 } }),
-      get("/stocks/BoarCo", boars(966)),
-      post("/orders", menhirOrder, { data: { transaction_number: 1 } }),
-      get("/orders/0", { data: { number: 0, ...boarOrder } }),
-      get("/orders/1", { data: { number: 1, ...menhirOrder } }),
-      get(
+      documentedGet("/stocks/BoarCo", boarStockReply(1_000)),
+      documentedPost("/orders", boarOrder, { data: { transaction_number: 0 } }),
+      documentedGet("/stocks/BoarCo", boarStockReply(966)),
+      documentedPost("/orders", menhirOrder, { data: { transaction_number: 1 } }),
+      documentedGet("/orders/0", { data: { number: 0, ...boarOrder } }),
+      documentedGet("/orders/1", { data: { number: 1, ...menhirOrder } }),
+      documentedGet(
         "/orders/9999999",
         { error: { code: 400, message: "Bad request. 9999999 order not found in ORDER LOG" } },
         400,
       ),
-      get("/get_order_leader", { data: { order_leader: leaderPort } }),
-      get("/cache_invalid/MenhirCo", { data: "cache invalidation successful" }),
-      get("/stocks/NoSuchCo", { error: { code: 404 } }, 404),
-      post("/orders", { name: "NoSuchCo", quantity: 1, type: "buy" }, { error: { code: 404 } }, 404),
-      post(
+      documentedGet("/get_order_leader", { data: { order_leader: leaderPortPlaceholder } }),
+      documentedGet("/cache_invalid/MenhirCo", { data: "cache invalidation successful" }),
+      documentedGet("/stocks/NoSuchCo", { error: { code: 404 } }, 404),
+      documentedPost(
+        "/orders",
+        { name: "NoSuchCo", quantity: 1, type: "buy" },
+        { error: { code: 404 } },
+        404,
+      ),
+      documentedPost(
         "/orders",
         { name: "FishCo", quantity: 1_001, type: "buy" },
         { error: { code: 409, available: 1_000 } },
@@ -88,7 +93,7 @@ export const conversations: Readonly<Record<DialectName, Conversation>> = {
       ),
     ],
     leaderless: [
-      get(
+      documentedGet(
         "/get_order_leader",
         { error: { code: 500, message: "Internal Server Error. Check get_order_leader logs" } },
         500,
@@ -99,66 +104,79 @@ export const conversations: Readonly<Record<DialectName, Conversation>> = {
   toystore: {
     contentType: "application/json",
     calls: [
-      get("/products/fox", { name: "fox", qty: 100, cost: 9.99 }),
-      get("/products/Lego", { name: "Lego", qty: 100, cost: 29.99 }),
-      post("/orders", { name: "whale", qty: 1 }, { data: { order_number: 0 } }),
-      post("/orders", { name: "bicycle", qty: 5 }, { data: { order_number: 1 } }),
-      get("/products/bicycle", { name: "bicycle", qty: 95, cost: 99.99 }),
-      post("/orders", { name: "bicycle", qty: 4 }, { data: { order_number: 2 } }),
-      get("/orders/1", { number: 1, name: "bicycle", qty: 5 }),
+      documentedGet("/products/fox", { name: "fox", qty: 100, cost: 9.99 }),
+      documentedGet("/products/Lego", { name: "Lego", qty: 100, cost: 29.99 }),
+      documentedPost("/orders", { name: "whale", qty: 1 }, { data: { order_number: 0 } }),
+      documentedPost("/orders", { name: "bicycle", qty: 5 }, { data: { order_number: 1 } }),
+      documentedGet("/products/bicycle", { name: "bicycle", qty: 95, cost: 99.99 }),
+      documentedPost("/orders", { name: "bicycle", qty: 4 }, { data: { order_number: 2 } }),
+      documentedGet("/orders/1", { number: 1, name: "bicycle", qty: 5 }),
       { ask: "DELETE /delete/bicycle", status: 200, reply: { message: "Item bicycle deleted from cache" } },
-      get("/products/cat", { error: { code: 404 } }, 404),
-      get("/orders/99", { error: { code: 404 } }, 404),
-      post("/orders", { name: "fox", qty: 101 }, { error: { code: 409, available: 100 } }, 409),
+      documentedGet("/products/cat", { error: { code: 404 } }, 404),
+      documentedGet("/orders/99", { error: { code: 404 } }, 404),
+      documentedPost("/orders", { name: "fox", qty: 101 }, { error: { code: 409, available: 100 } }, 409),
     ],
-    leaderless: [post("/orders", { name: "monopoly", qty: 1 }, { error: "Internal Server Error" }, 500)],
+    leaderless: [
+      documentedPost("/orders", { name: "monopoly", qty: 1 }, { error: "Internal Server Error" }, 500),
+    ],
   },
 
   pygmy: {
     contentType: "application/json",
     calls: [
-      get("/search?topic=ds", { books: [grade, rpcs, project].map((book) => ({ ...book, stock: 5 })) }),
-      get("/lookup?item=4", { books: [{ ...cooking, stock: 5 }] }),
-      bought(cooking),
-      get("/lookup?item=4", { books: [{ ...cooking, stock: 4 }] }),
-      get("/query?item=4", { books: [{ ...cooking, stock: 4 }] }),
-      get("/query?topic=none", { books: [] }),
-      get("/lookup?item=99", { books: [] }),
-      ...Array.from({ length: 5 }, () => bought(rpcs)),
-      get("/buy?item=2", "Out of Stock"),
-      post("/update?item=2", { delta: 2, order: 1 }, { books: [{ ...rpcs, stock: 2 }] }),
-      bought(rpcs),
-      post("/update?item=2", { cost: 250.5, order: 0 }, { books: [{ ...rpcs, cost: 250.5, stock: 1 }] }),
-      get("/lookup?item=2", { books: [{ ...rpcs, cost: 250.5, stock: 1 }] }),
-      post("/update?item=99", { delta: 2 }, { books: [] }),
-      get("/invalidate?item=4", "Successfully invalidated item"),
-      get("/invalidate?topic=gs", "Successfully invalidated topic"),
-      get("/heartbeat", "Heartbeat successful!"),
+      documentedGet("/search?topic=ds", {
+        books: [gradeBook, rpcsBook, projectBook].map((book) => ({ ...book, stock: 5 })),
+      }),
+      documentedGet("/lookup?item=4", { books: [{ ...cookingBook, stock: 5 }] }),
+      successfulBuyCall(cookingBook),
+      documentedGet("/lookup?item=4", { books: [{ ...cookingBook, stock: 4 }] }),
+      documentedGet("/query?item=4", { books: [{ ...cookingBook, stock: 4 }] }),
+      documentedGet("/query?topic=none", { books: [] }),
+      documentedGet("/lookup?item=99", { books: [] }),
+      ...Array.from({ length: 5 }, () => successfulBuyCall(rpcsBook)),
+      documentedGet("/buy?item=2", "Out of Stock"),
+      documentedPost("/update?item=2", { delta: 2, order: 1 }, { books: [{ ...rpcsBook, stock: 2 }] }),
+      successfulBuyCall(rpcsBook),
+      documentedPost(
+        "/update?item=2",
+        { cost: 250.5, order: 0 },
+        { books: [{ ...rpcsBook, cost: 250.5, stock: 1 }] },
+      ),
+      documentedGet("/lookup?item=2", { books: [{ ...rpcsBook, cost: 250.5, stock: 1 }] }),
+      documentedPost("/update?item=99", { delta: 2 }, { books: [] }),
+      documentedGet("/invalidate?item=4", "Successfully invalidated item"),
+      documentedGet("/invalidate?topic=gs", "Successfully invalidated topic"),
+      documentedGet("/heartbeat", "Heartbeat successful!"),
     ],
-    leaderless: [get("/heartbeat", "Heartbeat successful!")],
+    leaderless: [documentedGet("/heartbeat", "Heartbeat successful!")],
   },
 
   flask: {
     calls: [
-      get("/stocks?stock_name=Stock1", { ...stock1, trade_volume: 0, quantity: 100 }),
-      post("/orders", flaskOrder("buy", 3), { order_no: 0 }),
-      post("/orders", flaskOrder("Sell", 2), { order_no: 1 }),
-      get("/stocks?stock_name=Stock1", { ...stock1, trade_volume: 5, quantity: 99 }),
-      get("/orders?order_no=0", { data: { order_no: 0, ...flaskOrder("buy", 3) } }),
-      get("/orders?order_no=1", { data: { order_no: 1, ...flaskOrder("Sell", 2) } }),
-      get("/stocks?stock_name=Stock11", { error: { code: 404, message: "Stock not found" } }, 404),
-      post("/orders", flaskOrder("buy", 1, "Stock11"), { order_no: -1, message: "Stock not found!" }, 404),
-      post("/orders", flaskOrder("buy", 100), failed, 404),
-      post("/orders", flaskOrder("sell", 2), failed, 404),
-      get("/orders?order_no=2", { error: { code: 404, message: "order not found" } }, 404),
+      documentedGet("/stocks?stock_name=Stock1", { ...stock1, trade_volume: 0, quantity: 100 }),
+      documentedPost("/orders", flaskOrder("buy", 3), { order_no: 0 }),
+      documentedPost("/orders", flaskOrder("Sell", 2), { order_no: 1 }),
+      documentedGet("/stocks?stock_name=Stock1", { ...stock1, trade_volume: 5, quantity: 99 }),
+      documentedGet("/orders?order_no=0", { data: { order_no: 0, ...flaskOrder("buy", 3) } }),
+      documentedGet("/orders?order_no=1", { data: { order_no: 1, ...flaskOrder("Sell", 2) } }),
+      documentedGet("/stocks?stock_name=Stock11", { error: { code: 404, message: "Stock not found" } }, 404),
+      documentedPost(
+        "/orders",
+        flaskOrder("buy", 1, "Stock11"),
+        { order_no: -1, message: "Stock not found!" },
+        404,
+      ),
+      documentedPost("/orders", flaskOrder("buy", 100), tradeFailedReply, 404),
+      documentedPost("/orders", flaskOrder("sell", 2), tradeFailedReply, 404),
+      documentedGet("/orders?order_no=2", { error: { code: 404, message: "order not found" } }, 404),
       {
-        ...get("/rm?stock_name=Stock1", { stock_name: "Stock1", message: "removed successfully" }),
+        ...documentedGet("/rm?stock_name=Stock1", { stock_name: "Stock1", message: "removed successfully" }),
         kept: "GET /stocks?stock_name=Stock1",
       },
-      get("/rm?stock_name=Stock10", { message: "this stock isn't exist in cache" }),
-      get("/leader", { leader: leaderPort }),
+      documentedGet("/rm?stock_name=Stock10", { message: "this stock isn't exist in cache" }),
+      documentedGet("/leader", { leader: leaderPortPlaceholder }),
     ],
-    leaderless: [get("/leader", { error: { code: 503 } }, 503)],
+    leaderless: [documentedGet("/leader", { error: { code: 503 } }, 503)],
   },
 };
 
@@ -168,7 +186,7 @@ interface ReceivedReply {
   readonly body: unknown;
 }
 
-async function ask(
+async function sendDocumentedCall(
   url: string,
   { ask, body }: Pick<DocumentedCall, "ask" | "body">,
   contentType: string | undefined,
@@ -189,7 +207,7 @@ async function ask(
 }
 
 /** Prepares the actual reply (`heard`) for comparison, by dropping nested fields that `expected` does not have. */
-function comparable(expected: unknown, heard: unknown): unknown {
+function dropUnexpectedNestedFields(expected: unknown, heard: unknown): unknown {
   if (typeof expected !== "object" || typeof heard !== "object") return heard;
   return { ...heard, ...(pickExpectedFields(expected, heard) as object) };
 }
@@ -208,7 +226,7 @@ function pickExpectedFields(expected: unknown, heard: unknown): unknown {
 /**
  * Sends a documented request, and asserts that the reply is the documented one. `port` is the current leader's port.
  */
-export async function assertCall(
+export async function assertDocumentedReply(
   url: string,
   call: DocumentedCall,
   contentType: string | undefined,
@@ -216,9 +234,12 @@ export async function assertCall(
 ): Promise<void> {
   const { kept, status } = call;
   const reply: unknown = JSON.parse(JSON.stringify(call.reply), (_, value) =>
-    value === leaderPort ? port : value,
+    value === leaderPortPlaceholder ? port : value,
   );
-  if (kept !== undefined) await ask(url, { ask: kept }, contentType);
-  const heard = await ask(url, call, contentType);
-  assert.deepEqual({ status: heard.status, body: comparable(reply, heard.body) }, { status, body: reply });
+  if (kept !== undefined) await sendDocumentedCall(url, { ask: kept }, contentType);
+  const heard = await sendDocumentedCall(url, call, contentType);
+  assert.deepEqual(
+    { status: heard.status, body: dropUnexpectedNestedFields(reply, heard.body) },
+    { status, body: reply },
+  );
 }

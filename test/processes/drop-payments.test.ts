@@ -6,17 +6,17 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { test } from "node:test";
 import Stripe from "stripe";
-import { balanceOf, type Session } from "../../examples/drop/demo/stand-in-session.ts";
+import { netBalanceMinor, type Session } from "../../examples/drop/demo/stand-in-session.ts";
 import { StripeStandIn } from "../../examples/drop/demo/stripe-stand-in.ts";
 import { formatMoney, stripeCurrency } from "../../examples/drop/shop/currency.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { startProgram } from "./drop.test-support.ts";
-import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
+import { startDropProgram } from "./drop.test-support.ts";
+import { cleanUp, runSuccessfully, startMarket } from "./market.test-support.ts";
 
-const withinMs = 60_000;
+const waitTimeoutMs = 60_000;
 const dayMs = 86_400_000;
 
 test("the example shop refuses currencies whose smallest unit differs between Stripe and Bazaar", () => {
@@ -45,7 +45,7 @@ test("the example shop turns every payment into one order or one refund", async 
   cleanUp(t, () => standIn.close());
 
   const startShop = async () => {
-    const program = startProgram("shop/server.ts", [], {
+    const program = startDropProgram("shop/server.ts", [], {
       SHOP_URL: url,
       PORT: port,
       BAZAAR_URL: market.url,
@@ -103,7 +103,11 @@ test("the example shop turns every payment into one order or one refund", async 
   const press = (path: string, body: string) =>
     fetch(`${standIn.url}${path}`, { method: "POST", body, redirect: "manual" });
   const delivered = ({ callbacks }: Session) =>
-    eventually("the callbacks", () => callbacks.every(({ sent, accepted }) => sent === accepted), withinMs);
+    eventually(
+      "the callbacks",
+      () => callbacks.every(({ sent, accepted }) => sent === accepted),
+      waitTimeoutMs,
+    );
   const pay = async (session: Session, method = "card") => {
     await press(`/pay/${session.id}`, `method=${method}`);
     await delivered(session);
@@ -111,9 +115,9 @@ test("the example shop turns every payment into one order or one refund", async 
   /** Pays at Stripe, but delays the payment's callback to the shop until `meanwhile` has finished. */
   const payLate = async (session: Session, meanwhile: () => Promise<unknown>) => {
     const done = Promise.withResolvers<void>();
-    standIn.delay = done.promise;
+    standIn.callbackDelay = done.promise;
     await press(`/pay/${session.id}`, "method=card");
-    standIn.delay = Promise.resolve();
+    standIn.callbackDelay = Promise.resolve();
     await meanwhile().finally(done.resolve);
     await delivered(session);
   };
@@ -135,7 +139,8 @@ test("the example shop turns every payment into one order or one refund", async 
     await caughtUp();
     return refunds.map(({ amount }) => amount);
   };
-  const expired = (session: Session) => eventually("the expiry", () => session.state === "expired", withinMs);
+  const expired = (session: Session) =>
+    eventually("the expiry", () => session.state === "expired", waitTimeoutMs);
   const refundInDashboard = ({ payment }: Session, amount: number) =>
     fetch(`${standIn.url}/v1/refunds`, {
       method: "POST",
@@ -311,10 +316,10 @@ test("the example shop turns every payment into one order or one refund", async 
       const tabs = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)] as const;
       await payLate(tabs[0], () => pay(tabs[1]));
       await caughtUp();
-      assert.equal(balanceOf([session, ...tabs]), 17_390);
+      assert.equal(netBalanceMinor([session, ...tabs]), 17_390);
       await operator.returnUnits(dearer, { lines });
       await caughtUp();
-      assert.equal(balanceOf([session, ...tabs]), 490);
+      assert.equal(netBalanceMinor([session, ...tabs]), 490);
     },
   );
 
@@ -394,7 +399,11 @@ test("the example shop turns every payment into one order or one refund", async 
       const session = await buyer.checkOut();
       Object.assign(session.metadata, { hold: "0".repeat(32) });
       const paying = pay(session);
-      await eventually("the failure", () => shop.output.stderr.includes("do not refund it yet"), withinMs);
+      await eventually(
+        "the failure",
+        () => shop.output.stderr.includes("do not refund it yet"),
+        waitTimeoutMs,
+      );
       Object.assign(session.metadata, { hold: buyer.id });
       await paying;
       await assertEnds(buyer, session, "paid", [session]);
@@ -460,7 +469,7 @@ test("the example shop turns every payment into one order or one refund", async 
       // Delete the shop's saved feed position, so that it replays the whole feed. It must not refund the cancellation
       // twice.
       await shop.stop("SIGKILL");
-      standIn.replies.clear();
+      standIn.refundRepliesByKey.clear();
       rmSync(market.file("position.txt"), { force: true });
       const last = await operator.order({ name: "FishCo", quantity: 1, customer: "last" });
       assert.equal(last.kind, "placed");
@@ -501,7 +510,7 @@ test("the example shop turns every payment into one order or one refund", async 
         await eventually(
           "the alert",
           () => shop.output.stderr.includes(`refund ${payment} by hand`),
-          withinMs,
+          waitTimeoutMs,
         );
     },
   );
@@ -513,13 +522,13 @@ test("the example shop turns every payment into one order or one refund", async 
         await operator.order({ name: "FishCo", quantity: 1, customer });
         await shop.says(new RegExp(`^mail to ${customer}`, "m"));
       };
-      await succeed(market, "backup", market.file("backup"));
+      await runSuccessfully(market, "backup", market.file("backup"));
       await mailed("lost");
       await market.stop();
       rmSync(market.data, { recursive: true });
-      assert.doesNotMatch(await succeed(market, "restore", market.file("backup")), /no protection/);
+      assert.doesNotMatch(await runSuccessfully(market, "restore", market.file("backup")), /no protection/);
       await market.up();
-      await succeed(market, "key", "resume", `${key.apiKey.id}`);
+      await runSuccessfully(market, "key", "resume", `${key.apiKey.id}`);
       await mailed("after-restore");
       assert.match(shop.output.stderr, /the market was restored, and lost/);
     },

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { hasExited, type Output, outputOf } from "../../lab/harness/processes.ts";
+import { collectOutput, hasExited, type Output } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 
 export interface Program {
@@ -21,20 +21,20 @@ const outputTimeoutMs = 120_000;
 /**
  * A module hook that resolves `import "bazaar"` to the sources, because `dist/` may be stale since the last `npm ci`.
  */
-const useSources = `
+const sourceResolverHook = `
 import { registerHooks } from "node:module";
 const source = ${JSON.stringify(new URL("../../src/client/index.ts", import.meta.url))};
 registerHooks({ resolve: (name, context, next) => next(name === "bazaar" ? source : name, context) });`;
 
 /** Starts one of the example's programs as a child process. `file` is relative to examples/drop. */
-export function startProgram(file: string, words: readonly string[], variables: object = {}): Program {
+export function startDropProgram(file: string, words: readonly string[], variables: object = {}): Program {
   const path = fileURLToPath(new URL(`../../examples/drop/${file}`, import.meta.url));
-  const hook = `--import=data:text/javascript,${encodeURIComponent(useSources)}`;
+  const hook = `--import=data:text/javascript,${encodeURIComponent(sourceResolverHook)}`;
   const child = spawn(process.execPath, [hook, path, ...words], {
     env: { ...process.env, ...variables },
     stdio: ["ignore", "pipe", "pipe"],
   });
-  const output = outputOf(child);
+  const output = collectOutput(child);
   const closed = once(child, "close");
   return {
     child,

@@ -11,53 +11,67 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
-import { startProgram } from "./drop.test-support.ts";
+import {
+  assertAccessible,
+  collectPageErrors,
+  launchChromium,
+  skipWithoutChromium,
+} from "./browser.test-support.ts";
+import { startDropProgram } from "./drop.test-support.ts";
 import { cleanUp, isFullDepth, temporaryDirectory } from "./market.test-support.ts";
 
-const withinMs = 60_000;
-const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
-const guide = read("docs/run-a-sale.md");
-const matches = (text: string, pattern: RegExp): string[] =>
+const waitTimeoutMs = 60_000;
+const readRepositoryFile = (path: string): string =>
+  readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
+const saleGuideText = readRepositoryFile("docs/run-a-sale.md");
+const captureAll = (text: string, pattern: RegExp): string[] =>
   Array.from(text.matchAll(pattern), ([, found = ""]) => found);
 
 /**
  * The button labels and headings that the test has encountered. Every label that the guide mentions must be among them.
  */
-const met = new Set<string>();
+const seenLabels = new Set<string>();
 
-async function press(page: Page, name: string): Promise<void> {
+async function pressButton(page: Page, name: string): Promise<void> {
   await page.getByRole("button", { name, exact: true }).click();
-  met.add(name);
+  seenLabels.add(name);
 }
 
-async function sees(page: Page, name: string): Promise<void> {
+async function waitForHeading(page: Page, name: string): Promise<void> {
   await page.getByRole("heading", { name, exact: true }).waitFor();
-  met.add(name);
+  seenLabels.add(name);
 }
 
-const expires = (page: Page): Promise<unknown> =>
+const waitForCheckoutExpiry = (page: Page): Promise<unknown> =>
   eventually(
     "the end of the payment page",
     async () => {
       await page.reload();
       return await page.getByText("This checkout is over").isVisible();
     },
-    withinMs,
+    waitTimeoutMs,
   );
 
-const choose = (page: Page, size: number): Promise<void> =>
+const chooseShoeSize = (page: Page, size: number): Promise<void> =>
   page.getByRole("radio", { name: new RegExp(`^${size} `) }).check();
 
 test("docs/run-a-sale.md lists the example shop's real flags and environment variables, and quotes its real code", () => {
-  assert.deepEqual(matches(guide, /^\| `(--[\w-]+)/gm).sort(), matches(usage, /^ {2}(--[\w-]+)/gm).sort());
   assert.deepEqual(
-    matches(guide.slice(guide.indexOf("| variable |")), /`([A-Z_]+)`/g),
-    matches(read("examples/drop/shop/settings.ts"), /setting\("(\w+)"\)/g),
+    captureAll(saleGuideText, /^\| `(--[\w-]+)/gm).sort(),
+    captureAll(usage, /^ {2}(--[\w-]+)/gm).sort(),
   );
-  const [code] = matches(guide, /^```ts\n(.*?)^```/gms);
-  assert.ok(read("examples/drop/shop/payments.ts").replace(/^ +/gm, "").includes(present(code, "the code")));
-  for (const file of matches(guide, /`((?:shop|page|demo)\/[\w.]+)`/g)) read(`examples/drop/${file}`);
+  assert.deepEqual(
+    captureAll(saleGuideText.slice(saleGuideText.indexOf("| variable |")), /`([A-Z_]+)`/g),
+    captureAll(readRepositoryFile("examples/drop/shop/settings.ts"), /setting\("(\w+)"\)/g),
+  );
+  const [code] = captureAll(saleGuideText, /^```ts\n(.*?)^```/gms);
+  assert.ok(
+    readRepositoryFile("examples/drop/shop/payments.ts")
+      .replace(/^ +/gm, "")
+      .includes(present(code, "the code")),
+  );
+  for (const file of captureAll(saleGuideText, /`((?:shop|page|demo)\/[\w.]+)`/g))
+    readRepositoryFile(`examples/drop/${file}`);
 });
 
 test("the example shop's start script refuses an existing data directory or an invalid flag with exit code 2", async (t) => {
@@ -66,7 +80,7 @@ test("the example shop's start script refuses an existing data directory or an i
     [[], /exists, but each start needs a new market/],
     [["--crowd", "many"], /--crowd must be an integer/],
   ] as const) {
-    const program = startProgram("demo/start.ts", ["--data", directory, ...words]);
+    const program = startDropProgram("demo/start.ts", ["--data", directory, ...words]);
     await assert.rejects(program.says(/^shop/m), message);
     assert.deepEqual([program.child.exitCode, existsSync(directory)], [2, true]);
   }
@@ -76,7 +90,7 @@ test("the example shop's start script refuses an existing data directory or an i
 async function startDrop(t: TestContext, opensIn: number) {
   const data = join(temporaryDirectory(t), "data");
   const port = await choosePort();
-  const drop = startProgram("demo/start.ts", [
+  const drop = startDropProgram("demo/start.ts", [
     "--data",
     data,
     "--port",
@@ -98,8 +112,8 @@ async function startDrop(t: TestContext, opensIn: number) {
   const wrong: string[] = [];
   const openTab = async (context: BrowserContext, address = url): Promise<Page> => {
     const page = await context.newPage();
-    page.setDefaultTimeout(withinMs);
-    watchPage(page, url, wrong, { expectsRefusals: true, otherOrigins: [marketUrl, standInUrl] });
+    page.setDefaultTimeout(waitTimeoutMs);
+    collectPageErrors(page, url, wrong, { expectsRefusals: true, otherOrigins: [marketUrl, standInUrl] });
     await page.goto(address);
     return page;
   };
@@ -115,16 +129,16 @@ async function startDrop(t: TestContext, opensIn: number) {
 }
 
 test("two buyers compete for the last unit, and every payment ends as one order or one refund", {
-  skip: withoutChromium,
+  skip: skipWithoutChromium,
 }, async (t) => {
   const { drop, data, standInUrl, operator, wrong, openTab, newBuyer } = await startDrop(t, 3_000);
   const [ada, ben, cleo] = [await newBuyer("light"), await newBuyer("dark"), await newBuyer("light")];
 
-  await sees(ada, "Opens in");
+  await waitForHeading(ada, "Opens in");
   await ada.getByText(/^[45]\d:\d\d$/).waitFor();
   await assertAccessible(ada, "the countdown");
-  await press(ada, "Join the queue");
-  await sees(ada, "You are in the draw");
+  await pressButton(ada, "Join the queue");
+  await waitForHeading(ada, "You are in the draw");
 
   // Waiting out a countdown long enough for a busy machine would be slow. Replace the sale with a paused one instead.
   await operator.endSale("drop");
@@ -132,22 +146,22 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await operator.pauseSale("drop");
   for (const page of [ada, ben, cleo]) {
     await page.reload();
-    await press(page, "Join the queue");
-    await sees(page, "In the queue");
+    await pressButton(page, "Join the queue");
+    await waitForHeading(page, "In the queue");
   }
   await ben.reload();
   await ben.getByText(/^#\d$/).waitFor();
   await assertAccessible(ben, "the queue");
   await operator.resumeSale("drop");
-  for (const page of [ada, ben, cleo]) await sees(page, "It is your turn");
+  for (const page of [ada, ben, cleo]) await waitForHeading(page, "It is your turn");
 
   // Delay both hold requests until both buyers have clicked, so that they really compete for the last pair.
   const bothPressed = Promise.withResolvers<void>();
   for (const page of [ada, ben]) {
-    await choose(page, 44);
+    await chooseShoeSize(page, 44);
     await page.route("**/holds", (route) => bothPressed.promise.then(() => route.continue()), { times: 1 });
   }
-  await Promise.all([ada, ben].map((page) => press(page, "Put in the basket")));
+  await Promise.all([ada, ben].map((page) => pressButton(page, "Put in the basket")));
   bothPressed.resolve();
   const [winner, loser] = await eventually<[Page, Page]>(
     "a basket",
@@ -155,61 +169,61 @@ test("two buyers compete for the last unit, and every payment ends as one order 
       if (await ada.getByText("In your basket", { exact: true }).isVisible()) return [ada, ben];
       return (await ben.getByText("In your basket", { exact: true }).isVisible()) && [ben, ada];
     },
-    withinMs,
+    waitTimeoutMs,
   );
   await loser.getByText("Somebody was faster").waitFor();
-  await sees(loser, "This size is taken");
+  await waitForHeading(loser, "This size is taken");
   await winner.getByText(/^[345]:\d\d$/).waitFor();
   await cleo.getByText("39 left · 1 in baskets").waitFor();
   await assertAccessible(winner, "the basket");
   await assertAccessible(loser, "a refusal");
-  await press(loser, "Join the waiting list");
-  await sees(loser, "On the waiting list");
+  await pressButton(loser, "Join the waiting list");
+  await waitForHeading(loser, "On the waiting list");
 
   const secondTab = await openTab(winner.context());
   for (const page of [winner, secondTab]) {
-    await press(page, "Pay now");
-    await sees(page, "€153.90");
+    await pressButton(page, "Pay now");
+    await waitForHeading(page, "€153.90");
   }
   await assertAccessible(winner, "the stand-in");
   await winner.getByLabel("Promotion code").fill("TEN");
-  await press(winner, "Apply");
-  await sees(winner, "€139");
-  await press(winner, "Pay by card");
-  await sees(winner, "They are yours");
-  await expires(secondTab);
+  await pressButton(winner, "Apply");
+  await waitForHeading(winner, "€139");
+  await pressButton(winner, "Pay by card");
+  await waitForHeading(winner, "They are yours");
+  await waitForCheckoutExpiry(secondTab);
 
   // Cleo's hold is released while she is on the payment page, which must then expire. Meanwhile the stock runs out.
-  await choose(cleo, 43);
-  await press(cleo, "Put in the basket");
-  await press(cleo, "Pay now");
-  await sees(cleo, "€153.90");
+  await chooseShoeSize(cleo, 43);
+  await pressButton(cleo, "Put in the basket");
+  await pressButton(cleo, "Pay now");
+  await waitForHeading(cleo, "€153.90");
   await operator.releaseHolds({ name: "Tern 01 / 43" });
   for (const { name, quantity } of await operator.allItems())
     if (quantity > 0) await operator.changeItem(name, { delta: -quantity });
-  await expires(cleo);
+  await waitForCheckoutExpiry(cleo);
   await cleo.getByRole("link", { name: "Back to the shop" }).click();
-  await sees(cleo, "Sold out");
+  await waitForHeading(cleo, "Sold out");
 
   assert.equal((await bazaar("kill", "leader", "--data", data)).code, 0);
   winner.once("dialog", (question) => void question.dismiss());
-  await press(winner, "Cancel the order");
+  await pressButton(winner, "Cancel the order");
   assert.equal((await operator.orders({ status: "filled" })).orders.length, 1);
   winner.once("dialog", (question) => void question.accept());
-  await press(winner, "Cancel the order");
-  await sees(loser, "A pair came back");
+  await pressButton(winner, "Cancel the order");
+  await waitForHeading(loser, "A pair came back");
   await drop.says(/^mail to guest-\w+: Tern 01 \/ 44 is reserved for you/m);
   await drop.says(/^refunded pi_\w+: order 0 is cancelled/m);
-  await press(loser, "Pay now");
-  await press(loser, "Pay by bank debit");
-  await sees(loser, "Waiting for your bank");
+  await pressButton(loser, "Pay now");
+  await pressButton(loser, "Pay by bank debit");
+  await waitForHeading(loser, "Waiting for your bank");
   const list = await openTab(cleo.context(), standInUrl);
-  await press(list, "The money arrives");
-  await sees(loser, "They are yours");
+  await pressButton(list, "The money arrives");
+  await waitForHeading(loser, "They are yours");
 
   const repeat = "Repeat the callbacks";
   for (let i = 0; i < 2; i++) await list.getByRole("button", { name: repeat }).nth(i).click();
-  met.add(repeat);
+  seenLabels.add(repeat);
   const rows = await eventually(
     "all callbacks",
     async () => {
@@ -217,7 +231,7 @@ test("two buyers compete for the last unit, and every payment ends as one order 
       const texts = await list.getByRole("listitem").allInnerTexts();
       return texts.every((text) => /\b(\d+) of \1 callbacks/.test(text)) && texts.reverse();
     },
-    withinMs,
+    waitTimeoutMs,
   );
   const { orders } = await operator.orders();
   const ledger = rows.map((row) => {
@@ -232,9 +246,12 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   assert.deepEqual(wrong, []);
   assert.doesNotMatch(drop.output.stderr, /by hand/);
 
-  const steps = guide.slice(guide.indexOf("## Try it"), guide.indexOf("## How it works"));
+  const steps = saleGuideText.slice(
+    saleGuideText.indexOf("## Try it"),
+    saleGuideText.indexOf("## How it works"),
+  );
   assert.deepEqual(
-    matches(steps, /\*\*(.+?)\*\*/g).filter((label) => !met.has(label)),
+    captureAll(steps, /\*\*(.+?)\*\*/g).filter((label) => !seenLabels.has(label)),
     [],
   );
   await drop.stop("SIGTERM");
@@ -244,7 +261,7 @@ test("two buyers compete for the last unit, and every payment ends as one order 
 // This runs only at full depth, because office.test.ts covers the same screens, and drop-payments.test.ts the refunds.
 if (isFullDepth) {
   test("through a payment, shipment, exchange and return, stock counts stay correct and the sales report matches Stripe's balance", {
-    skip: withoutChromium,
+    skip: skipWithoutChromium,
   }, async (t) => {
     const { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer } =
       await startDrop(t, 0);
@@ -268,16 +285,16 @@ if (isFullDepth) {
       assert.deepEqual([Math.round(100 * Number(shown?.split("€")[1])), total.netMinor], [cents, cents]);
     };
 
-    await press(ada, "Join the queue");
-    await choose(ada, 41);
-    await press(ada, "Put in the basket");
-    await press(ada, "Pay now");
+    await pressButton(ada, "Join the queue");
+    await chooseShoeSize(ada, 41);
+    await pressButton(ada, "Put in the basket");
+    await pressButton(ada, "Pay now");
     await ada.getByLabel("Promotion code").fill("TEN");
-    await press(ada, "Apply");
-    await sees(ada, "€139");
+    await pressButton(ada, "Apply");
+    await waitForHeading(ada, "€139");
     await ada.getByLabel("Street").fill("Lindenweg 3");
-    await press(ada, "Pay by card");
-    await sees(ada, "They are yours");
+    await pressButton(ada, "Pay by card");
+    await waitForHeading(ada, "They are yours");
     await assertBalance(14_900 + 490 - 1_490);
 
     const office = await openTab(await browser.newContext({ locale: "en-GB" }), `${marketUrl}/office`);
@@ -286,9 +303,9 @@ if (isFullDepth) {
       for (const name of names) await office.getByRole("link", { name, exact: true }).first().click();
     };
     const submit = async (action: string, fields: Record<string, string>, button = action): Promise<void> => {
-      await press(office, action);
+      await pressButton(office, action);
       for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label).first().fill(value);
-      if (action === "Exchange") await press(office, "Review");
+      if (action === "Exchange") await pressButton(office, "Review");
       await dialog.getByRole("button", { name: button, exact: true }).click();
       await dialog.waitFor({ state: "hidden" });
     };
@@ -308,7 +325,7 @@ if (isFullDepth) {
     assert.equal((await bazaar("kill", "leader", "--data", data)).code, 0);
     await assertStock([7, 7], [12, 12]);
     await ada.reload();
-    await sees(ada, "On their way");
+    await waitForHeading(ada, "On their way");
 
     await submit("Exchange", { [small]: "1", "New items": large });
     await drop.says(/thank you for order 1/);

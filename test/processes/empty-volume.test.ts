@@ -21,21 +21,27 @@ import { guardStart, type StartContext } from "../../src/cli/startup/start-guard
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { compareWhileRunning } from "../../src/storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
-import { acknowledgeWarnings, notesIn } from "../../src/storage/archive/shipping/local-notes.ts";
-import { backdateArchive, caughtUp } from "./archive.test-support.ts";
-import { cleanUp, isFullDepth, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import { acknowledgeWarnings, openArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
+import { backdateArchive, waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
+import {
+  cleanUp,
+  isFullDepth,
+  runSuccessfully,
+  startMarket,
+  temporaryDirectory,
+} from "./market.test-support.ts";
 
-const buy = async ({ url }: Market) =>
+const placeOrder = async ({ url }: Market) =>
   dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
-const guard = (start: StartContext) => guardStart(start, undefined, assert.fail);
-const restore = (start: StartContext) =>
+const runStartGuard = (start: StartContext) => guardStart(start, undefined, assert.fail);
+const runAutoRestore = (start: StartContext) =>
   autoRestore(start, { log: { engine: "embedded" }, host: undefined, orders: "1" }, () => {});
 
 test("when a market's data directory is lost but its archive exists, `up` does not silently create a new empty market", async (t) => {
   const archive = join(temporaryDirectory(t), "archive");
   const small = { orders: 1, catalogs: 0 };
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
-  const id = market.cluster;
+  const id = market.clusterName;
   const emptyStart = (location = archive): StartContext => ({
     data: temporaryDirectory(t),
     location,
@@ -47,16 +53,16 @@ test("when a market's data directory is lost but its archive exists, `up` does n
     cpSync(archive, copy, { recursive: true });
     return copy;
   };
-  assert.doesNotMatch(market.said, /was not checked/);
-  await caughtUp(market);
+  assert.doesNotMatch(market.supervisorOutput, /was not checked/);
+  await waitUntilArchiveCaughtUp(market);
 
   await t.test(
     "a start with an empty data directory is refused if the archived market has a hold, but allowed if it has sold nothing",
     async () => {
-      await guard(emptyStart());
+      await runStartGuard(emptyStart());
       dataOf(await call(`${market.url}/holds`, { body: { name: "FishCo", quantity: 1 } }));
-      await caughtUp(market);
-      await assert.rejects(guard(emptyStart()), /0 orders and open holds/);
+      await waitUntilArchiveCaughtUp(market);
+      await assert.rejects(runStartGuard(emptyStart()), /0 orders and open holds/);
     },
   );
 
@@ -65,14 +71,14 @@ test("when a market's data directory is lost but its archive exists, `up` does n
     "--auto-restore refuses to restore a market that is still writing to its archive",
     async () => {
       let outcome: string | undefined;
-      void restore(emptyStart())
+      void runAutoRestore(emptyStart())
         .catch(String)
         .then((result) => {
           outcome = `${result}`;
         });
       for (; outcome === undefined; orders++) {
-        await buy(market);
-        await caughtUp(market);
+        await placeOrder(market);
+        await waitUntilArchiveCaughtUp(market);
       }
       assert.match(outcome, /still runs/);
     },
@@ -86,13 +92,19 @@ test("when a market's data directory is lost but its archive exists, `up` does n
     async () => {
       await assert.rejects(market.up(), /exited with 2/);
       await market.stop();
-      assert.match(market.said, new RegExp(`${id}  "stocks", ${orders} orders? .*until 2.*Z, created new`));
-      assert.match(market.said, new RegExp(`restore ${archive}/${id} .*\\n.*--ignore-archived ${id}`));
+      assert.match(
+        market.supervisorOutput,
+        new RegExp(`${id}  "stocks", ${orders} orders? .*until 2.*Z, created new`),
+      );
+      assert.match(
+        market.supervisorOutput,
+        new RegExp(`restore ${archive}/${id} .*\\n.*--ignore-archived ${id}`),
+      );
       assert.equal(existsSync(join(market.data, "cluster.json")), false);
-      await guard({ ...emptyStart(), name: "toys" });
-      await guard({ ...emptyStart(), ignored: [id] });
-      await assert.rejects(guard({ ...emptyStart(), ignored: ["0".repeat(32)] }), /none was created/);
-      await assert.rejects(guard(emptyStart(join(archive, id))), /none was created/);
+      await runStartGuard({ ...emptyStart(), name: "toys" });
+      await runStartGuard({ ...emptyStart(), ignored: [id] });
+      await assert.rejects(runStartGuard({ ...emptyStart(), ignored: ["0".repeat(32)] }), /none was created/);
+      await assert.rejects(runStartGuard(emptyStart(join(archive, id))), /none was created/);
     },
   );
 
@@ -106,8 +118,8 @@ test("when a market's data directory is lost but its archive exists, `up` does n
       ] as const) {
         const damaged = copyOfArchive();
         for (const path of globSync(join(damaged, id, pattern))) truncateSync(path, 5);
-        await assert.rejects(guard(emptyStart(damaged)), /an unknown number of orders/);
-        await assert.rejects(restore(emptyStart(damaged)), refusal);
+        await assert.rejects(runStartGuard(emptyStart(damaged)), /an unknown number of orders/);
+        await assert.rejects(runAutoRestore(emptyStart(damaged)), refusal);
       }
     },
   );
@@ -115,11 +127,11 @@ test("when a market's data directory is lost but its archive exists, `up` does n
   await t.test(
     "--auto-restore fails on an empty or missing archive, and does not continue an operator's interrupted restore",
     async () => {
-      await assert.rejects(restore(emptyStart(temporaryDirectory(t))), /never creates one/);
-      await assert.rejects(restore(emptyStart(`${archive}.missing`)), /cannot read the archive/);
+      await assert.rejects(runAutoRestore(emptyStart(temporaryDirectory(t))), /never creates one/);
+      await assert.rejects(runAutoRestore(emptyStart(`${archive}.missing`)), /cannot read the archive/);
       const start = emptyStart();
       writeFileSync(join(start.data, "restoring"), "");
-      await assert.rejects(restore(start), /interrupted/);
+      await assert.rejects(runAutoRestore(start), /interrupted/);
     },
   );
 
@@ -127,13 +139,13 @@ test("when a market's data directory is lost but its archive exists, `up` does n
     "if the archive looked empty at startup and another market appears in it later, the operator is warned once",
     async () => {
       const start = emptyStart(temporaryDirectory(t));
-      const notes = notesIn(start.data);
+      const notes = openArchiveNotes(start.data);
       const acknowledged = async (): Promise<number> => {
         const origin = { market: "stocks", cluster: "0".repeat(32), secret: "", restorations: [] };
         await compareWhileRunning(openArchive(start.location, {}), start.location, notes, origin);
         return (await acknowledgeWarnings(notes)).length;
       };
-      await guard(start);
+      await runStartGuard(start);
       assert.equal(await acknowledged(), 0);
       cpSync(archive, start.location, { recursive: true });
       assert.deepEqual([await acknowledged(), await acknowledged()], [1, 0]);
@@ -148,11 +160,11 @@ test("when a market's data directory is lost but its archive exists, `up` does n
       async (t) => {
         const mount = market.file("mount");
         const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
-        await eventually("the warning", () => /was not checked for sales/.test(second.said));
-        await buy(second);
+        await eventually("the warning", () => /was not checked for sales/.test(second.supervisorOutput));
+        await placeOrder(second);
         mkdirSync(mount);
         renameSync(copyOfArchive(), join(mount, "shop"));
-        await eventually("the alarm", () => /may be sold twice/.test(second.said), 90_000);
+        await eventually("the alarm", () => /may be sold twice/.test(second.supervisorOutput), 90_000);
         assert.match((await second.run("doctor")).stdout, new RegExp(`may be sold twice\\n.*${id}`));
       },
     );
@@ -169,7 +181,7 @@ test("when a market's data directory is lost but its archive exists, `up` does n
       const options = { ...small, environment: { BAZAAR_SECRET: "ab".repeat(32) } };
       await assert.rejects(startMarket(t, { ...options, words }), /none was created/);
       assert.equal(
-        await buy(await startMarket(t, { ...options, words: [...words, "--auto-restore"] })),
+        await placeOrder(await startMarket(t, { ...options, words: [...words, "--auto-restore"] })),
         orders,
       );
     },
@@ -180,31 +192,31 @@ test("when a market's data directory is lost but its archive exists, `up` does n
     async () => {
       const damaged = copyOfArchive();
       for (const path of globSync(`${damaged}/*/log/*/*/*`)) truncateSync(path, 5);
-      await assert.rejects(restore({ ...emptyStart(damaged), data: market.data }));
+      await assert.rejects(runAutoRestore({ ...emptyStart(damaged), data: market.data }));
       assert.ok(existsSync(join(market.data, "restoring")));
       await market.up({
         ...small,
         words: ["--archive", archive, "--auto-restore", "--market", "stocks", "--allow-private-webhooks"],
       });
-      assert.match(market.said, /has no protection/);
-      await eventually("the warning", () => /was restored automatically/.test(market.said));
-      assert.equal(await buy(market), orders);
+      assert.match(market.supervisorOutput, /has no protection/);
+      await eventually("the warning", () => /was restored automatically/.test(market.supervisorOutput));
+      assert.equal(await placeOrder(market), orders);
       for (const [path, body] of [
         ["sales", { name: "drop", items: ["BoarCo"] }],
         ["webhooks", { url: `${market.url}/livez` }],
       ] as const)
         dataOf(await call(`${market.url}/${path}`, { body }));
-      await succeed(market, "key", "add", "web", "--scope", "checkout");
-      await caughtUp(market);
+      await runSuccessfully(market, "key", "add", "web", "--scope", "checkout");
+      await waitUntilArchiveCaughtUp(market);
       await market.stop();
       rmSync(market.data, { recursive: true });
       backdateArchive(archive);
       await assert.rejects(
-        guard(emptyStart()),
+        runStartGuard(emptyStart()),
         new RegExp(`${orders + 1} orders.*restored from position \\d+ of ${id}`),
       );
       await market.up();
-      assert.equal(await buy(market), orders + 1);
+      assert.equal(await placeOrder(market), orders + 1);
     },
   );
 

@@ -11,26 +11,30 @@ import {
   evaluateRemote,
   type RemoteEvaluation,
   type RemoteTrial,
-  remotePage,
+  renderRemotePage,
 } from "../../lab/evaluate/remote.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { cleanUp, isFullDepth, startMarket } from "./market.test-support.ts";
 import { root, Terminal } from "./terminal.test-support.ts";
 
-const withoutNamespaces =
+const skipWithoutNamespaces =
   spawnSync("sh", ["-c", "unshare --net ip link add type veth"]).status !== 0 &&
   "needs root, for network namespaces";
 
 /** Creates a network namespace that lasts until the terminal closes. Prefix a command with `inside` to run it there. */
-async function newNamespace(terminal: Terminal): Promise<{ readonly pid: string; readonly inside: string }> {
-  const { said } = terminal.type("exec unshare --net sh -c 'ip link set lo up && echo $$ && exec cat'");
+async function createNetworkNamespace(
+  terminal: Terminal,
+): Promise<{ readonly pid: string; readonly inside: string }> {
+  const { said } = terminal.spawnCommand(
+    "exec unshare --net sh -c 'ip link set lo up && echo $$ && exec cat'",
+  );
   const pid = await eventually("a namespace", () => /^(\d+)\n/.exec(said.stdout)?.[1]);
   return { pid, inside: `BAZAAR_TOKEN=${"0f".repeat(16)} nsenter --net --target ${pid}` };
 }
 
 test("the commands in docs/cloud-experiment.md measure a cached and an uncached market over a network, and plot both", {
-  skip: withoutNamespaces,
+  skip: skipWithoutNamespaces,
 }, async (t) => {
   const guide = readFileSync(join(root, "docs/cloud-experiment.md"), "utf8");
   const [on, off, evaluate] = Array.from(guide.matchAll(/^ +(npm [^&\n]*)/gm), ([, line]) => line);
@@ -40,8 +44,8 @@ test("the commands in docs/cloud-experiment.md measure a cached and an uncached 
     cleanUp(t, () => one.close());
     symlinkSync(join(root, "examples"), join(one.directory, "examples"));
   }
-  const server = await newNamespace(terminal);
-  const laptop = await newNamespace(terminal);
+  const server = await createNetworkNamespace(terminal);
+  const laptop = await createNetworkNamespace(terminal);
   await terminal.run(`${server.inside} ip link add name wire type veth peer name wire netns ${laptop.pid}`);
   for (const [at, { inside }] of [server, laptop].entries())
     await terminal.run(
@@ -50,8 +54,8 @@ test("the commands in docs/cloud-experiment.md measure a cached and an uncached 
 
   const [small, short] = isFullDepth ? ["", ""] : ["--standalone", "--quick"];
   await Promise.all([
-    terminal.start(`${server.inside} ${on} ${small}`),
-    second.start(`${server.inside} ${off} ${small}`),
+    terminal.startMarket(`${server.inside} ${on} ${small}`),
+    second.startMarket(`${server.inside} ${off} ${small}`),
   ]);
   await terminal.run("mkdir report && echo mine | tee report/index.html report/notes.txt");
   const said = await terminal.run(`${laptop.inside} ${evaluate} ${short} --json 2>&1`, 300_000);
@@ -90,7 +94,10 @@ test("`evaluate --url` places exactly as many orders as it announces, on a marke
   await assert.rejects(run({ urls: [`127.0.0.1:${market.port}`] }), /--url must be an address/);
   await assert.rejects(run({ announce: () => Promise.reject(new Error("declined")) }), /declined/);
 
-  assert.doesNotMatch(remotePage(await run({}), "1", "evaluate"), /no data|\bNaN\b|undefined|cache off/);
+  assert.doesNotMatch(
+    renderRemotePage(await run({}), "1", "evaluate"),
+    /no data|\bNaN\b|undefined|cache off/,
+  );
   assert.equal(await sold(), announced);
   for (const { name, quantity } of await client.allItems()) {
     assert.ok(quantity >= 50 && quantity < 100, `${name} has ${quantity}`);

@@ -5,42 +5,51 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { type Evaluation, evaluate, evaluationPage, isSound } from "../../lab/evaluate/main.ts";
-import { bazaar, commandLineIncludes, entry, exitOf } from "../../lab/harness/processes.ts";
+import {
+  type Evaluation,
+  evaluate,
+  isEvaluationErrorFree,
+  renderEvaluationPage,
+} from "../../lab/evaluate/main.ts";
+import { bazaar, bazaarScriptPath, commandLineIncludes, waitForExit } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
-import { launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
+import { collectPageErrors, launchChromium, skipWithoutChromium } from "./browser.test-support.ts";
 import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
 
 /** Starts `evaluate` with its markets in `directory`, so that any leftovers can be found there. */
-function start(directory: string, ...words: readonly string[]) {
+function startEvaluate(directory: string, ...words: readonly string[]) {
   const markets = join(directory, "markets");
   mkdirSync(markets);
-  const child = spawn(process.execPath, [entry, "evaluate", ...words], {
+  const child = spawn(process.execPath, [bazaarScriptPath, "evaluate", ...words], {
     cwd: directory,
     env: { ...process.env, TMPDIR: markets },
   });
-  return { child, markets, ended: exitOf(child) };
+  return { child, markets, ended: waitForExit(child) };
 }
 
 /** Lists leftover market files, and processes whose command line mentions them. */
-function remains(markets: string): readonly string[] {
+function findLeftovers(markets: string): readonly string[] {
   const pids = existsSync("/proc") ? readdirSync("/proc").filter((name) => /^\d+$/.test(name)) : [];
   return [...readdirSync(markets), ...pids.filter((pid) => commandLineIncludes(Number(pid), markets))];
 }
 
-const count = (text: string, part: string): number => text.split(part).length - 1;
+const countOccurrences = (text: string, part: string): number => text.split(part).length - 1;
 
 test("the evaluation report has a plot for each experiment, and its order counts match those on the replicas", async (t) => {
   const evaluation = await evaluate({ quick: true, signal: t.signal }, () => {}, { orders: 1, catalogs: 0 });
   const { faults, latency } = evaluation;
-  assert.ok(isSound(evaluation), JSON.stringify(evaluation));
+  assert.ok(isEvaluationErrorFree(evaluation), JSON.stringify(evaluation));
   assert.equal(latency.length, 20);
-  const page = evaluationPage(evaluation, "1", "evaluate");
+  const page = renderEvaluationPage(evaluation, "1", "evaluate");
   for (const id of ["latency", "tiers", "coherence", "faults", "cache-size"]) {
     const [, section = ""] = page.split(`<section id="${id}">`);
     const [own = ""] = section.split("</section>");
-    assert.ok(count(own, "<figure>") > 0 && count(own, "<figure>") === count(own, "<table>"), id);
+    assert.ok(
+      countOccurrences(own, "<figure>") > 0 &&
+        countOccurrences(own, "<figure>") === countOccurrences(own, "<table>"),
+      id,
+    );
     assert.match(own, /class="(line|fill) first"/, `${id} has a plot`);
   }
   assert.doesNotMatch(page, /no data|\bNaN\b|undefined|not measured/);
@@ -70,7 +79,7 @@ test("the evaluation report has a plot for each experiment, and its order counts
     ),
   );
   const withLostOrder = faults.replicas.map((replica) => ({ ...replica, orders: total - 1 }));
-  assert.equal(isSound({ latency, faults: { ...faults, replicas: withLostOrder } }), false);
+  assert.equal(isEvaluationErrorFree({ latency, faults: { ...faults, replicas: withLostOrder } }), false);
 });
 
 // This runs only at full depth (`npm run prove`), because the command starts three complete markets.
@@ -81,7 +90,7 @@ fullTest(
     const report = join(directory, "report");
     mkdirSync(report);
     for (const name of ["index.html", "notes.txt"]) writeFileSync(join(report, name), "mine");
-    const { child, markets, ended } = start(directory, "--quick", "--json");
+    const { child, markets, ended } = startEvaluate(directory, "--quick", "--json");
     cleanUp(t, async () => {
       child.kill("SIGTERM");
       await ended;
@@ -96,15 +105,15 @@ fullTest(
 
     const page = readFileSync(join(report, "index.html"), "utf8");
     assert.match(page, /<dt>Command<\/dt><dd>bazaar evaluate --quick --json<\/dd>/);
-    assert.deepEqual(remains(markets), []);
+    assert.deepEqual(findLeftovers(markets), []);
 
-    await t.test("a browser shows the report without an error", { skip: withoutChromium }, async (t) => {
+    await t.test("a browser shows the report without an error", { skip: skipWithoutChromium }, async (t) => {
       const browser = await launchChromium();
       t.after(() => browser.close());
       const address = pathToFileURL(join(report, "index.html")).href;
       const opened = await browser.newPage();
       const wrong: string[] = [];
-      watchPage(opened, address, wrong);
+      collectPageErrors(opened, address, wrong);
       await opened.goto(address);
       await opened.locator("#latency svg").first().waitFor();
       assert.deepEqual(wrong, []);
@@ -114,14 +123,14 @@ fullTest(
 
 test("an interrupted `evaluate` stops its markets, and leaves no process or directory behind", async (t) => {
   const directory = temporaryDirectory(t);
-  const { child, markets, ended } = start(directory, "--quick", "--out", "new/report");
+  const { child, markets, ended } = startEvaluate(directory, "--quick", "--out", "new/report");
   cleanUp(t, () => child.kill("SIGKILL"));
-  await eventually("a market to be started", () => remains(markets).length > 5, 60_000);
+  await eventually("a market to be started", () => findLeftovers(markets).length > 5, 60_000);
   child.kill("SIGINT");
   const { code, stderr } = await ended;
   assert.equal(code, 1, stderr);
   assert.match(stderr, /The evaluation was stopped; there is no new report/);
-  assert.deepEqual(remains(markets), []);
+  assert.deepEqual(findLeftovers(markets), []);
   assert.deepEqual(readdirSync(directory), ["markets"]);
 });
 

@@ -12,7 +12,7 @@ import { skipWithoutProxy, startProxy } from "./proxy.test-support.ts";
 
 const skip = skipWithoutProxy("nginx");
 
-const orders = 2 * exportLimits.rowsPerPage + 1;
+const exportedOrderCount = 2 * exportLimits.rowsPerPage + 1;
 
 /** Starts nginx as a reverse proxy for `upstream`, and returns its URL. */
 async function startNginx(t: TestContext, upstream: string): Promise<string> {
@@ -23,7 +23,7 @@ async function startNginx(t: TestContext, upstream: string): Promise<string> {
 }
 
 /** Starts a CSV export of orders, and stalls it after the first page by holding back the replica's replies. */
-async function exportPartly(
+async function startStalledExport(
   { replicas: [replica] }: World,
   url: string,
 ): Promise<{ reply: Promise<Response> }> {
@@ -44,21 +44,21 @@ test("behind nginx, a CSV export either arrives complete or fails with an error 
 }, async (t) => {
   const world = await worldFor(t);
   await world.post("/orders/batch", {
-    orders: Array(orders).fill({ name: "FishCo", quantity: 1, type: "sell" }),
+    orders: Array(exportedOrderCount).fill({ name: "FishCo", quantity: 1, type: "sell" }),
   });
   const url = await startNginx(t, world.url);
 
   const whole = await call(`${url}/orders?format=csv`);
-  assert.equal(whole.body.trimEnd().split("\r\n").length, 1 + orders);
+  assert.equal(whole.body.trimEnd().split("\r\n").length, 1 + exportedOrderCount);
   assert.equal(whole.body, (await call(`${world.url}/orders?format=csv`)).body);
 
   // Leave the export stalled until it times out. The client must get an error status, not a truncated file.
-  const unanswered = await (await exportPartly(world, url)).reply;
+  const unanswered = await (await startStalledExport(world, url)).reply;
   assert.equal(unanswered.status, 503);
   assert.match(await unanswered.text(), /"reason":"unavailable"/);
 
   world.replicas[0]?.releaseLists();
-  const { reply } = await exportPartly(world, url);
+  const { reply } = await startStalledExport(world, url);
   await world.frontend.stop();
   assert.ok([502, 503].includes((await reply).status));
 });

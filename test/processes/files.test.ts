@@ -5,43 +5,56 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { call } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { number, sheetXml, workbook } from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
+import {
+  buildWorkbook,
+  numericCell,
+  sheetXml,
+} from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { isFullDepth, shareMarket } from "./market.test-support.ts";
 
-const theMarket = shareMarket({ frontends: 2, catalogs: 1 });
+const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
 
-async function run(subcommand: string, ...words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await theMarket().run(subcommand, ...words);
+async function runSubcommand(subcommand: string, ...words: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await sharedMarket().run(subcommand, ...words);
   assert.equal(code, 0, stdout + stderr);
   return stdout;
 }
 
 /** Writes a file into the market's temporary directory, and returns its path. */
-function fileWith(name: string, text: string | Uint8Array): string {
-  const path = theMarket().file(name);
+function writeTestFile(name: string, text: string | Uint8Array): string {
+  const path = sharedMarket().file(name);
   writeFileSync(path, text);
   return path;
 }
 
 test("an item export can be edited, saved as tab-separated UTF-16, and imported again", async () => {
-  const first = fileWith(
+  const first = writeTestFile(
     "first.csv",
     "Preisliste;;\n;;\nArtikel;Preis;Bestand\nKäse;3,50;12\nFishCo;18,99;1\n",
   );
-  assert.match(await run("import", first, "--dry-run"), /line 4: added Käse: priceMinor 350, quantity 12\n/);
-  assert.match(await run("import", first), /^1 added, 1 changed, 0 unchanged\n/);
-  const exported = await run("export", "items");
+  assert.match(
+    await runSubcommand("import", first, "--dry-run"),
+    /line 4: added Käse: priceMinor 350, quantity 12\n/,
+  );
+  assert.match(await runSubcommand("import", first), /^1 added, 1 changed, 0 unchanged\n/);
+  const exported = await runSubcommand("export", "items");
   const edited = exported.replace(/^Käse(.*?),3\.5,12,/m, "Bergkäse$1,4,15,").replaceAll(",", "\t");
-  const utf16 = fileWith("edited.txt", "");
+  const utf16 = writeTestFile("edited.txt", "");
   writeFileSync(utf16, Buffer.from(edited, "utf16le"));
-  assert.match(await run("import", utf16), /^0 added, 1 changed, \d+ unchanged\n/);
-  assert.match(await run("import", utf16), /^0 added, 0 changed, /);
-  assert.match(await run("export", "items"), /^Bergkäse,.*,4,15,/m);
-  assert.match(await run("export", "movements"), /item-added,\d+,Bergkäse,,12,0,,,,0,local,,,\r\n/);
-  assert.match(await run("export", "movements", "--from", "2020-03-01 09:00:00+0100"), /item-added/);
-  assert.doesNotMatch(await run("export", "movements", "--to", "2020-03-01t09:00:00z"), /item-added/);
-  const wrong = await theMarket().run("import", fileWith("wrong.csv", "name,price\nA,1\nB,x\n"));
+  assert.match(await runSubcommand("import", utf16), /^0 added, 1 changed, \d+ unchanged\n/);
+  assert.match(await runSubcommand("import", utf16), /^0 added, 0 changed, /);
+  assert.match(await runSubcommand("export", "items"), /^Bergkäse,.*,4,15,/m);
+  assert.match(await runSubcommand("export", "movements"), /item-added,\d+,Bergkäse,,12,0,,,,0,local,,,\r\n/);
+  assert.match(
+    await runSubcommand("export", "movements", "--from", "2020-03-01 09:00:00+0100"),
+    /item-added/,
+  );
+  assert.doesNotMatch(
+    await runSubcommand("export", "movements", "--to", "2020-03-01t09:00:00z"),
+    /item-added/,
+  );
+  const wrong = await sharedMarket().run("import", writeTestFile("wrong.csv", "name,price\nA,1\nB,x\n"));
   assert.equal(wrong.code, 1);
   assert.match(wrong.stderr, /Nothing was imported\.\n +line 3: The price "x" is not a number\./);
 });
@@ -49,15 +62,21 @@ test("an item export can be edited, saved as tab-separated UTF-16, and imported 
 test("both `bazaar import --column` and the client library can map a file's column titles to item fields", async (t) => {
   const text = "Ware,Offer,unit,available from\nTea,4.50,kg,2027-03-01 09:00:00+0100\n";
   const named = ["--column", "name=Ware", "--column", "price=Offer"];
-  assert.deepEqual((await run("import", fileWith("named.csv", text), "--dry-run", ...named)).split("\n"), [
-    "line 2: added Tea: priceMinor 450, quantity 0, availableFrom 2027-03-01T08:00:00.000Z, unit kg",
-    "1 added, 0 changed, 0 unchanged: a dry run, nothing was imported",
-    'columns read as name="Ware", price="Offer"',
-    "warning: 1 new item starts with a stock of 0, because no column of quantities was found in the file.",
-    "",
-  ]);
-  assert.equal((await theMarket().run("import", fileWith("named.csv", text), "--column", "Offer")).code, 2);
-  const client = new BazaarClient({ url: theMarket().url });
+  assert.deepEqual(
+    (await runSubcommand("import", writeTestFile("named.csv", text), "--dry-run", ...named)).split("\n"),
+    [
+      "line 2: added Tea: priceMinor 450, quantity 0, availableFrom 2027-03-01T08:00:00.000Z, unit kg",
+      "1 added, 0 changed, 0 unchanged: a dry run, nothing was imported",
+      'columns read as name="Ware", price="Offer"',
+      "warning: 1 new item starts with a stock of 0, because no column of quantities was found in the file.",
+      "",
+    ],
+  );
+  assert.equal(
+    (await sharedMarket().run("import", writeTestFile("named.csv", text), "--column", "Offer")).code,
+    2,
+  );
+  const client = new BazaarClient({ url: sharedMarket().url });
   t.after(() => client.close());
   const result = await client.importItems(text, { columns: { name: "Ware", price: "Offer", unit: "" } });
   assert.ok(result.kind === "imported");
@@ -66,15 +85,15 @@ test("both `bazaar import --column` and the client library can map a file's colu
 });
 
 test("an import is applied completely or not at all, even if the leader or a front-end is killed during it", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   const rows = isFullDepth ? 8_000 : 3_000;
   const victims = ["leader", "frontend-1", ...(isFullDepth ? ["leader"] : [])];
   const count = async (): Promise<number> =>
-    (await run("export", "items", "--format", "jsonl")).split("\n").length;
+    (await runSubcommand("export", "items", "--format", "jsonl")).split("\n").length;
   let before = await count();
   for (const [round, victim] of victims.entries()) {
     const items = Array.from({ length: rows }, (_, i) => `Round ${round} item ${i},1.5,${i % 1_000}\n`);
-    const file = fileWith(`many-${round}.csv`, `name,price,quantity\n${items.join("")}`);
+    const file = writeTestFile(`many-${round}.csv`, `name,price,quantity\n${items.join("")}`);
     const importing = market.run("import", file);
     await sleep(300 * (round + 1));
     await market.kill(victim === "leader" ? await market.leader() : victim);
@@ -92,27 +111,38 @@ test("an import is applied completely or not at all, even if the leader or a fro
     );
     assert.ok(after === before + rows || (after === before && code !== 0), `${after} items after ${before}`);
     assert.match(
-      await run("import", file),
+      await runSubcommand("import", file),
       new RegExp(after === before ? `^${rows} added` : `^0 added, 0 changed, ${rows} unchanged`),
     );
     before += rows;
   }
-  assert.match(await run("check", "--deep"), /equal at position/);
+  assert.match(await runSubcommand("check", "--deep"), /equal at position/);
 });
 
 test("an Excel export from Square is recognised on import, and its stores become stock locations", async () => {
   const sheet = sheetXml([
     ["Token", "Item Name", "Variation Name", "SKU", "Price", "Current Quantity Pier"],
-    ["1", "Latte", "Small", "007", number("3.5"), number("6")],
-    ["2", "Latte", "Large", "008", "variable", number("2")],
+    ["1", "Latte", "Small", "007", numericCell("3.5"), numericCell("6")],
+    ["2", "Latte", "Large", "008", "variable", numericCell("2")],
   ]);
-  const lines = (await run("import", fileWith("shop.xlsx", workbook({ Items: sheet })))).split("\n");
+  const lines = (
+    await runSubcommand("import", writeTestFile("shop.xlsx", buildWorkbook({ Items: sheet })))
+  ).split("\n");
   assert.deepEqual(lines.slice(0, 4), [
     "1 added, 0 changed, 0 unchanged, 1 skipped",
     "recognised as square",
     'read from the sheet "Items"',
     'new locations: "Pier"',
   ]);
-  await run("import", fileWith("count.csv", "sku,quantity\n007,9\n"), "--set-stock", "--location", "pier");
-  assert.match(await run("export", "items"), /\r\nLatte - Small,007,,,3.5,0,9,.*,Latte,Variation=Small,/);
+  await runSubcommand(
+    "import",
+    writeTestFile("count.csv", "sku,quantity\n007,9\n"),
+    "--set-stock",
+    "--location",
+    "pier",
+  );
+  assert.match(
+    await runSubcommand("export", "items"),
+    /\r\nLatte - Small,007,,,3.5,0,9,.*,Latte,Variation=Small,/,
+  );
 });

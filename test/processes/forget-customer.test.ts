@@ -14,7 +14,7 @@ test("an erased customer is gone from every replica, even one that was down duri
   await buy("ann");
   await buy("bob");
   const [away = ""] = await market.followers();
-  await market.hold(away);
+  await market.killAndKeepDown(away);
   await buy("ann");
   assert.equal(
     (await market.run("forget-customer", "ann")).stdout,
@@ -22,7 +22,7 @@ test("an erased customer is gone from every replica, even one that was down duri
   );
   await market.start(away);
   await market.untilHealthy();
-  assert.equal(await market.differences("--deep"), "");
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
   for (const name of ["order-1", "order-2", "order-3"]) {
     const { stdout } = await market.run("export", name);
     assert.doesNotMatch(stdout, /ann/, name);

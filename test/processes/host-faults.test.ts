@@ -3,29 +3,29 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, dataOf, untilMetric } from "../../lab/harness/http.ts";
+import { call, dataOf, waitForMetricLine } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { cannotSetClock, WallClock } from "../../lab/torture/wall-clock.ts";
+import { WallClock, whyCannotSetClock } from "../../lab/torture/wall-clock.ts";
 import { present } from "../../src/lib/assert.ts";
 import { hasEtcd, startEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
-import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
-import { succeed, temporaryDirectory } from "./market.test-support.ts";
+import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
+import { runSuccessfully, temporaryDirectory } from "./market.test-support.ts";
 
 const daySeconds = 24 * 60 * 60;
-const withinMs = 40_000;
+const waitTimeoutMs = 40_000;
 
-const metricsOf = async ({ url }: Market): Promise<string> => (await call(`${url}/metrics`)).body;
-const statusOf = async (host: Market): Promise<string> => (await host.run("status")).stdout;
+const fetchMetrics = async ({ url }: Market): Promise<string> => (await call(`${url}/metrics`)).body;
+const statusOutput = async (host: Market): Promise<string> => (await host.run("status")).stdout;
 
 test("a market on three hosts with its log in etcd handles clock, network, etcd and host failures", {
-  skip: (!hasEtcd && "etcd is not installed") || cannotSetClock,
+  skip: (!hasEtcd && "etcd is not installed") || whyCannotSetClock,
 }, async (t) => {
   const etcd = await startEtcd(t, 1);
   const clock = new WallClock(join(temporaryDirectory(t), "clock"));
-  const a = await firstHost(t, etcd.url(), { environment: clock.environment });
-  const b = await joinMarket(t, "b", etcd.url(), secretOf(a));
-  const c = await joinMarket(t, "c", etcd.url(), secretOf(a));
+  const a = await startFirstHost(t, etcd.url(), { environment: clock.environment });
+  const b = await joinMarket(t, "b", etcd.url(), readMarketSecret(a));
+  const c = await joinMarket(t, "c", etcd.url(), readMarketSecret(a));
   const leaderAfter = (name: string): Promise<string> =>
     eventually(
       `another leader than ${name}`,
@@ -33,7 +33,7 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
         const { leader } = await b.status();
         return leader !== null && leader !== name && leader;
       },
-      withinMs,
+      waitTimeoutMs,
     );
   const allReady = (hosts: readonly Market[]): Promise<unknown> =>
     eventually(
@@ -42,7 +42,7 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
         const answers = await Promise.all(hosts.map(({ url }) => call(`${url}/readyz`)));
         return answers.every(({ status }) => status === 200);
       },
-      withinMs,
+      waitTimeoutMs,
     );
 
   await t.test(
@@ -65,17 +65,17 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
           if (leader !== "order-1") await b.run("kill", leader);
           return leader === "order-1";
         },
-        3 * withinMs,
+        3 * waitTimeoutMs,
       );
       clock.set(365 * daySeconds);
       await leaderAfter("order-1");
       await allReady([a, b]);
       assert.deepEqual([await buy("FishCo"), await buy("BoarCo")], [409, 200]);
       await eventually("the clock to be named", async () =>
-        /the clock of the host a is 365 days ahead of this host's/.test(await statusOf(b)),
+        /the clock of the host a is 365 days ahead of this host's/.test(await statusOutput(b)),
       );
-      await untilMetric(b.url, /^bazaar_host_clock_offset_seconds\{.*host="a"\} 3153\d{4}$/m);
-      assert.match(a.said, /this host's clock differs from those of most hosts/);
+      await waitForMetricLine(b.url, /^bazaar_host_clock_offset_seconds\{.*host="a"\} 3153\d{4}$/m);
+      assert.match(a.supervisorOutput, /this host's clock differs from those of most hosts/);
       await eventually(
         "host a to show the other hosts",
         async () => (await a.status()).processes.length === 6,
@@ -89,10 +89,10 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
     const leader = await b.leader();
     const id = leader.slice("order-".length);
     for (const other of ["1", "11", "21"])
-      if (other !== id) await succeed(b, "cut", leader, `frontend-${other}`);
+      if (other !== id) await runSuccessfully(b, "cut", leader, `frontend-${other}`);
     await leaderAfter(leader);
     await allReady([a, b, c]);
-    await succeed(b, "heal");
+    await runSuccessfully(b, "heal");
   });
 
   await t.test(
@@ -112,16 +112,16 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
         assert.ok(blamedInRow < 3, `blamed: ${silentHosts}`);
         return blamedInRow === 0 && performance.now() - downAt > 7_000;
       });
-      assert.match(await statusOf(b), /^requests to the engine that keeps the log fail: .*etcd/m);
-      await untilMetric(b.url, /^bazaar_engine_failing\{process="order-21".*\} 1$/m);
+      assert.match(await statusOutput(b), /^requests to the engine that keeps the log fail: .*etcd/m);
+      await waitForMetricLine(b.url, /^bazaar_engine_failing\{process="order-21".*\} 1$/m);
       assert.equal((await call(`${b.url}/readyz`)).status, 503);
       assert.ok(warnings() - before < 10, `${warnings() - before} warnings`);
       etcd.startMember(member);
       await allReady([a, b, c]);
       await eventually(
         "the engine not to be named",
-        async () => !(await statusOf(b)).includes("requests to the engine"),
-        withinMs,
+        async () => !(await statusOutput(b)).includes("requests to the engine"),
+        waitTimeoutMs,
       );
     },
   );
@@ -132,15 +132,21 @@ test("a market on three hosts with its log in etcd handles clock, network, etcd 
     await eventually(
       "the host to be missed",
       async () => /member remove c`/.test((await b.run("member", "remove", "order-21")).stderr),
-      withinMs,
+      waitTimeoutMs,
     );
-    const metrics = await metricsOf(b);
+    const metrics = await fetchMetrics(b);
     assert.match(metrics, /^bazaar_host_up\{.*host="c"\} 0$/m);
     assert.match(metrics, /^bazaar_process_up\{process="order-21".*\} 0$/m);
-    assert.match(await statusOf(b), /the host c does not answer; if it is gone for good: member remove c/);
-    await succeed(b, "member", "remove", "c");
+    assert.match(
+      await statusOutput(b),
+      /the host c does not answer; if it is gone for good: member remove c/,
+    );
+    await runSuccessfully(b, "member", "remove", "c");
     for (const host of [a, b])
-      await eventually("the host to be gone", async () => !/host="c"|order-21/.test(await metricsOf(host)));
+      await eventually(
+        "the host to be gone",
+        async () => !/host="c"|order-21/.test(await fetchMetrics(host)),
+      );
     await allReady([a, b]);
   });
 });

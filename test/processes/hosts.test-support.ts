@@ -5,14 +5,14 @@ import type { TestContext } from "node:test";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { startMarket } from "./market.test-support.ts";
 
-export const secretOf = ({ data }: Pick<Market, "data">): string =>
+export const readMarketSecret = ({ data }: Pick<Market, "data">): string =>
   readFileSync(join(data, "secret"), "utf8").trim();
 
 /**
  * Creates a market by starting its first host, `a`, which runs the replica order-1. `url` is the external log's
  * address.
  */
-export function firstHost(t: TestContext, url: string, options: MarketOptions = {}): Promise<Market> {
+export function startFirstHost(t: TestContext, url: string, options: MarketOptions = {}): Promise<Market> {
   const words = ["--log", url, "--host-name", "a", ...(options.words ?? [])];
   return startMarket(t, { orders: 1, catalogs: 0, ...options, words });
 }

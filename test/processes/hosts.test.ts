@@ -13,13 +13,13 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { watchSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
-import { joinMarket, secretOf } from "./hosts.test-support.ts";
-import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
+import { joinMarket, readMarketSecret } from "./hosts.test-support.ts";
+import { cleanUp, isFullDepth, runSuccessfully, startMarket } from "./market.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
 /** Restores a backup into a new data directory. Returns the `startMarket` options that use that directory. */
-async function restored(backup: string, ...words: readonly string[]) {
+async function restoreForStart(backup: string, ...words: readonly string[]) {
   const directory = `${backup}.restored`;
   const { code, stderr } = await bazaar("restore", backup, "--data", directory, ...words);
   assert.equal(code, 0, stderr);
@@ -27,7 +27,7 @@ async function restored(backup: string, ...words: readonly string[]) {
 }
 
 /** Returns a replica's CSV export of all orders up to log position `position`. */
-async function ordersOf(market: Market, replica: string, position: number): Promise<string> {
+async function exportOrdersThrough(market: Market, replica: string, position: number): Promise<string> {
   const { code, stdout, stderr } = await market.run("export", replica, "--through", `${position}`);
   assert.equal(code, 0, stderr);
   return stdout;
@@ -41,19 +41,19 @@ test("a market is moved by backup from one machine to three hosts on etcd, survi
   const hosts = etcd.options.endpoints.map(({ host, port }) => `${host}:${port}`);
   const url = `etcd://${hosts.join(",")}/shop`;
   const single = await startMarket(t, { standalone: true });
-  await succeed(single, "shop", "--iterations", "20");
+  await runSuccessfully(single, "shop", "--iterations", "20");
   const moving = single.file("moving.backup");
-  await succeed(single, "backup", moving);
+  await runSuccessfully(single, "backup", moving);
   const { position: moved = 0, orders: movedOrders = 0 } = await single.process("order-1");
-  const first = await ordersOf(single, "order-1", moved);
+  const first = await exportOrdersThrough(single, "order-1", moved);
   await single.stop();
   const a = await startMarket(t, {
-    ...(await restored(moving, "--orders", "1", "--log", url, "--host-name", "a")),
+    ...(await restoreForStart(moving, "--orders", "1", "--log", url, "--host-name", "a")),
     catalogs: 1,
     words: ["--log", url, "--host-name", "other"],
   });
-  assert.match(a.said, /--host-name other has no effect: [^\n]* for the host a\./);
-  const secret = secretOf(a);
+  assert.match(a.supervisorOutput, /--host-name other has no effect: [^\n]* for the host a\./);
+  const secret = readMarketSecret(a);
   const [b, c] = await Promise.all([
     joinMarket(t, "b", url, secret, { catalogs: 1 }),
     joinMarket(t, "c", url, secret, { catalogs: 1 }),
@@ -106,19 +106,19 @@ test("a market is moved by backup from one machine to three hosts on etcd, survi
     const { processes: all, silentHosts } = await replaced.status();
     return silentHosts === undefined && all.length === 9;
   });
-  assert.equal(await replaced.differences(), "");
+  assert.equal(await replaced.findReplicaDifferences(), "");
 
   const own = (await c.processes("order")).find(({ host }) => host === undefined);
   const { name: replica, position: last = 0 } = present(own, "the replica of this host");
   const returning = c.file("returning.backup");
-  await succeed(c, "backup", returning);
-  const all = await ordersOf(c, replica, last);
+  await runSuccessfully(c, "backup", returning);
+  const all = await exportOrdersThrough(c, replica, last);
   await Promise.all([b, c, replaced].map((host) => host.stop()));
   const home = await startMarket(t, {
     catalogs: 0,
-    ...(await restored(returning, "--orders", isFullDepth ? "3" : "1")),
+    ...(await restoreForStart(returning, "--orders", isFullDepth ? "3" : "1")),
   });
-  assert.equal(await ordersOf(home, "order-1", last), all);
+  assert.equal(await exportOrdersThrough(home, "order-1", last), all);
   assert.ok(all.startsWith(first) && all.length > first.length);
 });
 
@@ -156,10 +156,10 @@ test("with --create-on, hosts that start at the same time form one market instea
   await assert.rejects(startMarket(t, { words: ["--create-on", "a"] }), /--create-on needs --join/);
 
   const [file, second] = [a.file("market.backup"), `${etcd.url()}/second`];
-  await succeed(a, "backup", file);
-  await restored(file, "--log", second, "--host-name", "c");
+  await runSuccessfully(a, "backup", file);
+  await restoreForStart(file, "--log", second, "--host-name", "c");
   await assert.rejects(
-    joinMarket(t, "a", second, secretOf(a), { words: ["--create-on", "a"] }),
+    joinMarket(t, "a", second, readMarketSecret(a), { words: ["--create-on", "a"] }),
     /was restored to this engine/,
   );
 });

@@ -1,10 +1,10 @@
-/** Sends HTTPS requests to a local test server, verifying its certificate against the host name `shopName`. */
+/** Sends HTTPS requests to a local test server, verifying its certificate against the host name `shopHostname`. */
 import { once } from "node:events";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { type RequestOptions, request } from "node:https";
 import { text } from "node:stream/consumers";
 
-export const shopName = "shop.example";
+export const shopHostname = "shop.example";
 
 export interface SecureRequest extends RequestOptions {
   /** With a body, the method is `POST`. */
@@ -18,9 +18,9 @@ export interface SecureAnswer {
 }
 
 /** Sends an HTTPS request on a new connection. */
-export async function callSecurely(url: string, { body, ...options }: SecureRequest): Promise<SecureAnswer> {
+export async function callOverHttps(url: string, { body, ...options }: SecureRequest): Promise<SecureAnswer> {
   const method = body === undefined ? "GET" : "POST";
-  const sent = request(url, { method, agent: false, servername: shopName, ...options });
+  const sent = request(url, { method, agent: false, servername: shopHostname, ...options });
   try {
     const [reply] = (await once(sent.end(body), "response")) as [IncomingMessage];
     return { status: reply.statusCode, headers: reply.headers, body: await text(reply) };

@@ -5,8 +5,8 @@ import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { startMarket } from "./market.test-support.ts";
 
-const count = 2_500;
-const items = Array.from({ length: count }, (_, i) => ({
+const itemCount = 2_500;
+const items = Array.from({ length: itemCount }, (_, i) => ({
   name: `Item ${i + 1}.`,
   title: `${i + 1} ${"ä".repeat(120)}`,
   priceMinor: i + 1,
@@ -16,8 +16,8 @@ const items = Array.from({ length: count }, (_, i) => ({
 test("a market with 2,500 initial items is created over several log entries, and refuses to restart with a different market file", async (t) => {
   const definition = { name: "large", resource: "goods", items };
   const market = await startMarket(t, { orders: 1, catalogs: 1, definition });
-  const last = dataOf(await call(`${market.url}/goods/${count}`));
-  assert.deepEqual([last.name, last.priceMinor, last.quantity], [`Item ${count}.`, count, 10]);
+  const last = dataOf(await call(`${market.url}/goods/${itemCount}`));
+  assert.deepEqual([last.name, last.priceMinor, last.quantity], [`Item ${itemCount}.`, itemCount, 10]);
   const ordered = await call(`${market.url}/orders`, { body: { name: "Item 1001.", quantity: 3 } });
   assert.equal(ordered.status, 200);
   await market.untilHealthy();
@@ -27,7 +27,7 @@ test("a market with 2,500 initial items is created over several log entries, and
   await market.up();
   assert.equal(dataOf(await call(`${market.url}/goods/1001`)).quantity, 7);
   await market.untilHealthy();
-  assert.equal(await market.differences("--deep"), "");
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
 
   await market.stop();
   const other = market.file("other.json");

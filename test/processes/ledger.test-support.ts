@@ -16,17 +16,17 @@ interface OrderBody {
   readonly reference: string;
 }
 
-type Facts = Readonly<Record<string, unknown>>;
+type OrderFields = Readonly<Record<string, unknown>>;
 
 const ordersPerBatch = 1_000;
 const itemCount = 10;
-const pageOrders = 1_000;
-const newestOrders = 1_000;
+const ordersPerPage = 1_000;
+const newestOrdersChecked = 1_000;
 /**
  * The maximum length of an order's reference. `wide` orders are padded to it, so that each takes about 1 kB to store.
  */
 const referenceCharacters = 128;
-const retriedWithinMs = 60_000;
+const retryTimeoutMs = 60_000;
 
 function orderBody(count: number, wide: boolean): OrderBody {
   const first = (count >> 1) % itemCount;
@@ -38,58 +38,63 @@ function orderBody(count: number, wide: boolean): OrderBody {
 }
 
 interface OrderAnswer {
-  readonly data?: Facts;
+  readonly data?: OrderFields;
   readonly error?: { readonly code: number };
 }
 
 export class Ledger {
   readonly #market: Market;
   /** The acknowledged orders by order number, with the fields that the market returned. */
-  readonly #acknowledged = new Map<number, Facts>();
+  readonly #acknowledgedOrders = new Map<number, OrderFields>();
   /** Orders whose outcome is unknown (status 504), by idempotency key. */
-  readonly #unknown = new Map<string, OrderBody>();
-  #orders = 0;
-  #keys = 0;
+  readonly #ordersWithUnknownOutcome = new Map<string, OrderBody>();
+  #orderCount = 0;
+  #idempotencyKeyCount = 0;
 
   constructor(market: Market) {
     this.#market = market;
   }
 
-  get acknowledged(): number {
-    return this.#acknowledged.size;
+  get acknowledgedCount(): number {
+    return this.#acknowledgedOrders.size;
   }
 
   /**
    * Places `count` orders in batches. Each batch is retried with the same idempotency key until all its orders are
    * decided.
    */
-  async place(count: number, { wide = false }: { readonly wide?: boolean } = {}): Promise<void> {
+  async placeOrders(count: number, { wide = false }: { readonly wide?: boolean } = {}): Promise<void> {
     for (let left = count; left > 0; left -= ordersPerBatch) {
-      const orders = Array.from({ length: Math.min(left, ordersPerBatch) }, () => this.#next(wide));
-      const key = this.#nextKey();
+      const orders = Array.from({ length: Math.min(left, ordersPerBatch) }, () => this.#nextOrderBody(wide));
+      const key = this.#nextIdempotencyKey();
       const data = await eventually(
         "an answer for every order",
         async () => {
-          const answers = (await this.#send("/orders/batch", { orders }, key)) as readonly OrderAnswer[];
+          const answers = (await this.#sendUntilAnswered(
+            "/orders/batch",
+            { orders },
+            key,
+          )) as readonly OrderAnswer[];
           return answers.every(({ error }) => error === undefined || error.code < 500) && answers;
         },
-        retriedWithinMs,
+        retryTimeoutMs,
       );
       assert.equal(data.length, orders.length);
       for (const one of data) {
         assert.equal(one.error, undefined, `an order was refused: ${JSON.stringify(one.error)}`);
-        this.#remember(one.data);
+        this.#recordAcknowledged(one.data);
       }
     }
   }
 
   /** Sends one order without retrying, records the outcome, and returns the response even if it is an error. */
-  async attempt({ wide = false }: { readonly wide?: boolean } = {}): Promise<Answer> {
-    const order = this.#next(wide);
-    const key = this.#nextKey();
+  async tryOneOrder({ wide = false }: { readonly wide?: boolean } = {}): Promise<Answer> {
+    const order = this.#nextOrderBody(wide);
+    const key = this.#nextIdempotencyKey();
     const answer = await call(`${this.#market.url}/orders`, { body: order, key });
-    if (answer.status === 200) this.#remember((JSON.parse(answer.body) as { data: Facts }).data);
-    else if (answer.status === 504) this.#unknown.set(key, order);
+    if (answer.status === 200)
+      this.#recordAcknowledged((JSON.parse(answer.body) as { data: OrderFields }).data);
+    else if (answer.status === 504) this.#ordersWithUnknownOutcome.set(key, order);
     return answer;
   }
 
@@ -98,17 +103,17 @@ export class Ledger {
    * and no other orders. Unless `all` is set, only the newest 1,000 orders are checked.
    */
   async verify({ all = isFullDepth }: { readonly all?: boolean } = {}): Promise<void> {
-    for (const [key, order] of this.#unknown)
-      this.#remember((await this.#send("/orders", order, key)) as Facts);
-    this.#unknown.clear();
+    for (const [key, order] of this.#ordersWithUnknownOutcome)
+      this.#recordAcknowledged((await this.#sendUntilAnswered("/orders", order, key)) as OrderFields);
+    this.#ordersWithUnknownOutcome.clear();
     let found = 0;
     let lowest = Number.POSITIVE_INFINITY;
-    for (let before = ""; all || found < newestOrders; before = `&before=${lowest}`) {
-      const { status, body } = await call(`${this.#market.url}/orders?limit=${pageOrders}${before}`);
+    for (let before = ""; all || found < newestOrdersChecked; before = `&before=${lowest}`) {
+      const { status, body } = await call(`${this.#market.url}/orders?limit=${ordersPerPage}${before}`);
       assert.equal(status, 200, body);
-      const page = (JSON.parse(body) as { data: readonly Facts[] }).data;
+      const page = (JSON.parse(body) as { data: readonly OrderFields[] }).data;
       for (const { number, order_number: _, ...facts } of page) {
-        assert.deepEqual(facts, this.#acknowledged.get(Number(number)), `order ${String(number)}`);
+        assert.deepEqual(facts, this.#acknowledgedOrders.get(Number(number)), `order ${String(number)}`);
         lowest = Number(number);
       }
       found += page.length;
@@ -117,30 +122,30 @@ export class Ledger {
         break;
       }
     }
-    const expected = [...this.#acknowledged.keys()].filter((number) => number >= lowest);
+    const expected = [...this.#acknowledgedOrders.keys()].filter((number) => number >= lowest);
     assert.equal(found, expected.length, "acknowledged orders are missing");
   }
 
   /** Retries a request with the same idempotency key while it gets 503 or 504. Returns the `data` of the reply. */
-  async #send(path: string, body: unknown, key: string): Promise<unknown> {
+  async #sendUntilAnswered(path: string, body: unknown, key: string): Promise<unknown> {
     const answered = async (): Promise<Answer | undefined> => {
       const answer = await call(`${this.#market.url}${path}`, { body, key });
       return answer.status === 503 || answer.status === 504 ? undefined : answer;
     };
-    const answer = await eventually("a request to be answered", answered, retriedWithinMs);
+    const answer = await eventually("a request to be answered", answered, retryTimeoutMs);
     assert.equal(answer.status, 200, answer.body);
     return (JSON.parse(answer.body) as { data: unknown }).data;
   }
 
-  #next(wide: boolean): OrderBody {
-    return orderBody(this.#orders++, wide);
+  #nextOrderBody(wide: boolean): OrderBody {
+    return orderBody(this.#orderCount++, wide);
   }
 
-  #nextKey(): string {
-    return `ledger-${this.#keys++}`;
+  #nextIdempotencyKey(): string {
+    return `ledger-${this.#idempotencyKeyCount++}`;
   }
 
-  #remember(data: Facts | undefined): void {
+  #recordAcknowledged(data: OrderFields | undefined): void {
     // Remove the fields that an order query does not return.
     const {
       number,
@@ -151,7 +156,7 @@ export class Ledger {
       price,
       ...facts
     } = present(data, "an order");
-    assert.ok(!this.#acknowledged.has(Number(number)), `order ${String(number)} was made twice`);
-    this.#acknowledged.set(Number(number), facts);
+    assert.ok(!this.#acknowledgedOrders.has(Number(number)), `order ${String(number)} was made twice`);
+    this.#acknowledgedOrders.set(Number(number), facts);
   }
 }

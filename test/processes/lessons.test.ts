@@ -16,26 +16,26 @@ import { present } from "../../src/lib/assert.ts";
 import { isFullDepth } from "./market.test-support.ts";
 import { type RunningCommand, root, Terminal } from "./terminal.test-support.ts";
 
-const course = join(root, "docs/course");
-const shownWithinMs = 30_000;
-const documentedPort = "127.0.0.1:8000";
+const courseDirectory = join(root, "docs/course");
+const outputTimeoutMs = 30_000;
+const documentedAddress = "127.0.0.1:8000";
 
 /** A code block of a lesson's page: commands to type, or output to expect. */
-interface Block {
+interface CodeBlock {
   readonly kind: "sh" | "text";
   readonly lines: readonly string[];
 }
 
-function readPage(name: string): { readonly title: string; readonly blocks: readonly Block[] } {
-  const page = readFileSync(join(course, name), "utf8");
+function readLessonPage(name: string): { readonly title: string; readonly blocks: readonly CodeBlock[] } {
+  const page = readFileSync(join(courseDirectory, name), "utf8");
   const blocks = [...page.matchAll(/^```(sh|text)\n([\s\S]*?)^```/gm)].map(([, kind, text = ""]) => {
-    return { kind: kind as Block["kind"], lines: text.trimEnd().split("\n") };
+    return { kind: kind as CodeBlock["kind"], lines: text.trimEnd().split("\n") };
   });
   return { title: /^# \d\. (.*)/.exec(page)?.[1] ?? "", blocks };
 }
 
 /** Normalises a line of output for comparison, by masking numbers, hashes and item names that vary between runs. */
-function shapeOf(line: string): string {
+function normaliseOutputLine(line: string): string {
   return (
     line
       .replace(/\((session|key) [^)]*\)/, "")
@@ -50,48 +50,48 @@ function shapeOf(line: string): string {
 }
 
 const terminal = new Terminal();
-let address = "";
-let watching: RunningCommand | undefined;
+let marketAddress = "";
+let watchCommand: RunningCommand | undefined;
 
-const typed = (line: string): string => line.replaceAll(documentedPort, address);
+const withRealAddress = (line: string): string => line.replaceAll(documentedAddress, marketAddress);
 
 before(async () => {
-  const [start, watch] = readPage("README.md").blocks.flatMap(({ lines }) => lines);
-  const { url } = await terminal.start(`${present(start, "the start")} --port 0`);
-  address = new URL(url).host;
-  watching = terminal.type(present(watch, "the watching"));
-  await eventually("`watch`", () => watching?.said.stderr.includes("waiting for events"));
+  const [start, watch] = readLessonPage("README.md").blocks.flatMap(({ lines }) => lines);
+  const { url } = await terminal.startMarket(`${present(start, "the start")} --port 0`);
+  marketAddress = new URL(url).host;
+  watchCommand = terminal.spawnCommand(present(watch, "the watching"));
+  await eventually("`watch`", () => watchCommand?.said.stderr.includes("waiting for events"));
 });
 after(() => terminal.close());
 
-const pages = readdirSync(course).filter((name) => /^\d-.*\.md$/.test(name));
+const lessonPages = readdirSync(courseDirectory).filter((name) => /^\d-.*\.md$/.test(name));
 
-for (const page of pages) {
-  const { title, blocks } = readPage(page);
+for (const page of lessonPages) {
+  const { title, blocks } = readLessonPage(page);
   const check = present(blocks.at(-1)?.lines[0], "the check");
 
   test(`the lesson ${page} (${title}) works as written`, async () => {
     // Wait until leadership has returned to order-3 after the previous lesson, so that the transfer cannot disturb this
     // one.
     await poll(
-      async () => dataOf(await call(`http://${address}/cluster`)).leader === "order-3",
-      shownWithinMs,
+      async () => dataOf(await call(`http://${marketAddress}/cluster`)).leader === "order-3",
+      outputTimeoutMs,
     );
-    const watch = present(watching, "the watching").said;
+    const watch = present(watchCommand, "the watching").said;
     const from = watch.stdout.length;
     const all: RunningCommand[] = [];
     const heard = (): string =>
       watch.stdout.slice(from) + all.map(({ said }) => `\n${said.stdout}\n${said.stderr}`).join("");
     const type = async (line: string): Promise<number | null> => {
       const cutOff = /(order-\d+) and \S+ are cut off/.exec(heard())?.[1] ?? "";
-      const run = terminal.type(typed(line).replace(/\bNAME\b/, cutOff));
+      const run = terminal.spawnCommand(withRealAddress(line).replace(/\bNAME\b/, cutOff));
       all.push(run);
       const [code] = (await once(run.child, "exit")) as [number | null];
       return code;
     };
 
     // A normal run checks the failing case only for the first lesson. lab/lessons/progress.test.ts covers it for all.
-    if (isFullDepth || page === pages[0]) {
+    if (isFullDepth || page === lessonPages[0]) {
       assert.equal(await type(check), 3, "nothing was done yet");
       await eventually("why", () => /No order names this lesson/.test(heard()));
     }
@@ -101,8 +101,8 @@ for (const page of pages) {
         const isShown = (): boolean =>
           heard()
             .split("\n")
-            .some((each) => shapeOf(each) === shapeOf(typed(line)));
-        await eventually(line, isShown, shownWithinMs).catch((error: unknown) => {
+            .some((each) => normaliseOutputLine(each) === normaliseOutputLine(withRealAddress(line)));
+        await eventually(line, isShown, outputTimeoutMs).catch((error: unknown) => {
           throw new Error(`${String(error)}\n${heard()}`);
         });
       }
@@ -112,10 +112,10 @@ for (const page of pages) {
 }
 
 test("after all lessons are done, the lesson overview lists each one by its title and marks it as seen", async () => {
-  const shown = await terminal.run(readPage("README.md").blocks.at(-1)?.lines[0]);
-  for (const page of pages) {
+  const shown = await terminal.run(readLessonPage("README.md").blocks.at(-1)?.lines[0]);
+  for (const page of lessonPages) {
     const line = shown.split("\n").find((each) => each.includes(page));
     assert.match(line ?? "", /^✓/, shown);
-    assert.ok(line?.includes(readPage(page).title), line);
+    assert.ok(line?.includes(readLessonPage(page).title), line);
   }
 });

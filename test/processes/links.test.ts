@@ -9,8 +9,8 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { Ledger } from "./ledger.test-support.ts";
-import { isFullDepth, leaseWithinMs, shareMarket, succeed } from "./market.test-support.ts";
-import { assertReplicasAgree, preferredReplicaLeads } from "./recovery.test-support.ts";
+import { isFullDepth, leaseTimeoutMs, runSuccessfully, shareMarket } from "./market.test-support.ts";
+import { assertReplicasAgree, makePreferredReplicaLeader } from "./recovery.test-support.ts";
 
 /**
  * The availability guarantee (P6 in GUARANTEES.md) promises failover in about a second. The extra time allows for a
@@ -21,40 +21,40 @@ const leader = "order-3";
 const followers = ["order-1", "order-2"] as const;
 const item = "BoarCo";
 /** A front-end must notice that its link was cut or healed within this many reads. */
-const readsMax = 15;
+const readsToNoticeMax = 15;
 
-const theMarket = shareMarket({ frontends: 2, catalogs: 1 });
+const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
 let ledger: Ledger | undefined;
 /**
  * The shared client that records every order. Its verification fails once a test has placed an order without using it.
  */
-const theLedger = (): Ledger => {
-  ledger ??= new Ledger(theMarket());
+const sharedLedger = (): Ledger => {
+  ledger ??= new Ledger(sharedMarket());
   return ledger;
 };
-afterEach(() => succeed(theMarket(), "heal"));
+afterEach(() => runSuccessfully(sharedMarket(), "heal"));
 
 /** Returns the market once the replica with the highest id leads, so that no leadership transfer disturbs the test. */
-async function undisturbed(): Promise<Market> {
-  await preferredReplicaLeads(theMarket());
-  return theMarket();
+async function marketWithStableLeader(): Promise<Market> {
+  await makePreferredReplicaLeader(sharedMarket());
+  return sharedMarket();
 }
 
-async function healed(market: Market): Promise<void> {
-  await succeed(market, "heal");
+async function healAndAssertAgreement(market: Market): Promise<void> {
+  await runSuccessfully(market, "heal");
   assert.equal((await market.untilHealthy()).links, undefined);
-  await assertReplicasAgree(market, theLedger());
+  await assertReplicasAgree(market, sharedLedger());
 }
 
-async function stepsDown(market: Market, name: string): Promise<void> {
+async function waitForStepDown(market: Market, name: string): Promise<void> {
   await eventually(`${name} to step down`, async () => (await market.process(name)).state !== "leader");
 }
 
 /** Places 11 orders, and returns their median latency in milliseconds. */
-async function orderMs(): Promise<number> {
+async function medianOrderLatencyMs(): Promise<number> {
   const took: number[] = [];
   for (let i = 0; i < 11; i++) {
-    const answer = await theLedger().attempt();
+    const answer = await sharedLedger().tryOneOrder();
     assert.equal(answer.status, 200, answer.body);
     took.push(answer.tookMs);
   }
@@ -62,68 +62,68 @@ async function orderMs(): Promise<number> {
 }
 
 test("a slow follower does not delay orders, but a slow leader delays every order", async (t) => {
-  const market = await undisturbed();
-  const calmMs = await orderMs();
-  await succeed(market, "slow", followers[0], "400", "--loss", "0.01");
+  const market = await marketWithStableLeader();
+  const calmMs = await medianOrderLatencyMs();
+  await runSuccessfully(market, "slow", followers[0], "400", "--loss", "0.01");
   const { links } = await market.status();
   assert.deepEqual(links, { cuts: [], slows: [{ name: followers[0], delayMs: 400, loss: 0.01 }] });
-  const followerMs = await orderMs();
-  assert.match(await succeed(market, "slow", followers[0], "0"), /no longer slowed/);
+  const followerMs = await medianOrderLatencyMs();
+  assert.match(await runSuccessfully(market, "slow", followers[0], "0"), /no longer slowed/);
   // Let the follower catch up first. With a lagging follower or packet loss, a slow leader could lose its quorum.
-  await assertReplicasAgree(market, theLedger());
-  await undisturbed();
+  await assertReplicasAgree(market, sharedLedger());
+  await marketWithStableLeader();
   await market.ask({ verb: "slow", name: leader, delayMs: 50, loss: 0 });
-  const leaderMs = await orderMs();
+  const leaderMs = await medianOrderLatencyMs();
   t.diagnostic(`orders took ${[calmMs, followerMs, leaderMs].map(Math.round).join(", ")} ms`);
   assert.ok(followerMs < 400, `${followerMs} ms`);
   // An order crosses the slow links four times: a round trip from the front-end, and another to a follower.
   assert.ok(leaderMs >= 4 * 50, `${leaderMs} ms`);
-  await healed(market);
+  await healAndAssertAgreement(market);
 });
 
 // This runs only at full depth, because the Raft scenario partitioned-replica-does-not-disturb.txt and lessons.test.ts
 // cover it.
 fullTest("a follower that can send but not receive does not depose the leader", async () => {
-  const market = await undisturbed();
+  const market = await marketWithStableLeader();
   const timeline = await market.watch();
   const [deaf] = followers;
-  const before = timeline.of(deaf, "state-changed").length;
-  await succeed(market, "cut", leader, deaf, "--one-way");
+  const before = timeline.eventsOfKind(deaf, "state-changed").length;
+  await runSuccessfully(market, "cut", leader, deaf, "--one-way");
   await eventually("it to look for a leader", async () => (await market.process(deaf)).state === "candidate");
-  await theLedger().place(2_000);
+  await sharedLedger().placeOrders(2_000);
   // The follower sends pre-votes, but starts no election.
   const states = timeline
-    .of(deaf, "state-changed")
+    .eventsOfKind(deaf, "state-changed")
     .slice(before)
     .map(({ state }) => state);
   assert.ok(states.includes("pre-candidate") && !states.includes("candidate"), `${states}`);
-  await healed(market);
+  await healAndAssertAgreement(market);
 });
 
 // This runs only at full depth, because the next test also makes a leader step down.
 fullTest("a leader that can send to its followers but not receive from them steps down", async () => {
-  const market = await undisturbed();
-  for (const follower of followers) await succeed(market, "cut", follower, leader, "--one-way");
-  await market.leaderAfter(leader);
-  await stepsDown(market, leader);
-  await theLedger().place(1_000);
+  const market = await marketWithStableLeader();
+  for (const follower of followers) await runSuccessfully(market, "cut", follower, leader, "--one-way");
+  await market.waitForLeaderOtherThan(leader);
+  await waitForStepDown(market, leader);
+  await sharedLedger().placeOrders(1_000);
   const { stdout, stderr, code } = await market.run("status");
   assert.match(stdout, /traffic from order-1 to order-3 is blocked/, `exit code ${code}: ${stdout}${stderr}`);
-  await healed(market);
+  await healAndAssertAgreement(market);
 });
 
 test("a leader that is cut off from both followers steps down, another one leads, and orders continue", async (t) => {
-  const market = await undisturbed();
-  await theLedger().place(100);
+  const market = await marketWithStableLeader();
+  await sharedLedger().placeOrders(100);
   const timeline = await market.watch();
-  for (const follower of followers) await succeed(market, "cut", leader, follower);
+  for (const follower of followers) await runSuccessfully(market, "cut", leader, follower);
   const began = performance.now();
-  const next = await market.leaderAfter(leader);
+  const next = await market.waitForLeaderOtherThan(leader);
   const tookMs = performance.now() - began;
   t.diagnostic(`another leader after ${Math.round(tookMs)} ms`);
   assert.ok(tookMs < failoverMsMax);
-  await stepsDown(market, leader);
-  await theLedger().place(isFullDepth ? 2_000 : 200);
+  await waitForStepDown(market, leader);
+  await sharedLedger().placeOrders(isFullDepth ? 2_000 : 200);
   const behind = await market.process(leader);
   const ahead = await market.process(next);
   assert.ok((behind.position ?? 0) < (ahead.position ?? 0), "nothing reaches it");
@@ -136,14 +136,14 @@ test("a leader that is cut off from both followers steps down, another one leads
     const row = await market.process(leader);
     return row.life === "ready" && row.pid !== behind.pid && row.state === "candidate" && row;
   });
-  const lost = followers.map((follower) => timeline.of(follower, "peer-lost").length);
-  await theLedger().place(isFullDepth ? 1_000 : 200);
+  const lost = followers.map((follower) => timeline.eventsOfKind(follower, "peer-lost").length);
+  await sharedLedger().placeOrders(isFullDepth ? 1_000 : 200);
   assert.equal((await market.process(leader)).position, again.position);
-  const after = followers.map((follower) => timeline.of(follower, "peer-lost").length);
+  const after = followers.map((follower) => timeline.eventsOfKind(follower, "peer-lost").length);
   assert.deepEqual(after, lost);
-  assert.ok(timeline.of(leader, "link-cut").length >= 2);
-  await healed(market);
-  assert.ok(timeline.of(leader, "links-healed").length > 0);
+  assert.ok(timeline.eventsOfKind(leader, "link-cut").length >= 2);
+  await healAndAssertAgreement(market);
+  assert.ok(timeline.eventsOfKind(leader, "links-healed").length > 0);
 });
 
 const partitions = [
@@ -154,7 +154,7 @@ const partitions = [
 
 for (const [what, ...words] of partitions.slice(0, isFullDepth ? 3 : 1)) {
   test(`a front-end ${what} never serves stale stock, and recovers when the link is healed`, async (t) => {
-    const market = await undisturbed();
+    const market = await marketWithStableLeader();
     const [near = "", far = ""] = await market.frontendUrls();
     const path = `/stocks/${item}`;
     const isCached = async (): Promise<boolean> => (await call(far + path)).headers.get("x-cache") === "hit";
@@ -174,17 +174,17 @@ for (const [what, ...words] of partitions.slice(0, isFullDepth ? 3 : 1)) {
       assert.equal(dataOf(read).quantity, left);
       return false;
     };
-    await eventually("the far one to have it cached", isCached, leaseWithinMs);
-    await succeed(market, "cut", ...words);
+    await eventually("the far one to have it cached", isCached, leaseTimeoutMs);
+    await runSuccessfully(market, "cut", ...words);
     let fresh = 0;
-    while (!(await isRefused())) assert.ok(++fresh < readsMax, "the cut has no effect");
-    const healing = succeed(market, "heal");
+    while (!(await isRefused())) assert.ok(++fresh < readsToNoticeMax, "the cut has no effect");
+    const healing = runSuccessfully(market, "heal");
     let refused = 1;
-    while (await isRefused()) assert.ok(++refused < readsMax, "it does not recover");
+    while (await isRefused()) assert.ok(++refused < readsToNoticeMax, "it does not recover");
     await healing;
     for (let i = 0; i < 10; i++) assert.equal(await isRefused(), false);
     t.diagnostic(`${fresh} reads were fresh, ${refused} refused`);
-    await eventually("the far one to have it cached again", isCached, leaseWithinMs);
+    await eventually("the far one to have it cached again", isCached, leaseTimeoutMs);
     await buy(far);
     assert.equal(dataOf(await call(near + path)).quantity, left);
   });

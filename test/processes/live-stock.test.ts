@@ -4,33 +4,36 @@
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { call, dataOf, metric } from "../../lab/harness/http.ts";
+import { call, dataOf, metricTotal } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { addKey, buyerOf } from "../../src/api/routes/access/access.test-support.ts";
+import { addKey, buyerTokenHeaders } from "../../src/api/routes/access/access.test-support.ts";
 import { liveLimits } from "../../src/api/routes/live/limits.ts";
-import { openPage, stockOf, type TestPage } from "../../src/api/routes/live/page.test-support.ts";
+import { openLiveStream, stockEvent, type TestPage } from "../../src/api/routes/live/page.test-support.ts";
 import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 
-const buy = async (url: string, name: string) =>
+const buyOne = async (url: string, name: string) =>
   dataOf(await call(`${url}/orders`, { body: { name, quantity: 1 } }));
 
 describe("the live stock stream", { concurrency: true, timeout: 200_000 }, () => {
   test("a live stock stream continues after a leader failover, and marks its counts as stale while there is no leader", async (t) => {
     const market = await startMarket(t, { catalogs: 1 });
     const { url } = market;
-    const page = await openPage(`${url}/live?name=FishCo`);
+    const page = await openLiveStream(`${url}/live?name=FishCo`);
     const first = await market.leader();
-    await market.hold(first);
-    const second = await market.leaderAfter(first);
-    await buy(url, "FishCo");
-    const left = stockOf("FishCo", 999);
+    await market.killAndKeepDown(first);
+    const second = await market.waitForLeaderOtherThan(first);
+    await buyOne(url, "FishCo");
+    const left = stockEvent("FishCo", 999);
     await page.until(left);
 
-    await market.hold(second);
+    await market.killAndKeepDown(second);
     await page.until({ ...left, stale: true });
-    assert.deepEqual(await (await openPage(`${url}/live?name=FishCo`)).next(), { ...left, stale: true });
-    assert.equal((await (await openPage(`${url}/live?name=BoarCo`)).next())?.stale, true);
+    assert.deepEqual(await (await openLiveStream(`${url}/live?name=FishCo`)).next(), {
+      ...left,
+      stale: true,
+    });
+    assert.equal((await (await openLiveStream(`${url}/live?name=BoarCo`)).next())?.stale, true);
     assert.equal((await call(`${url}/live?name=Nothing`)).status, 503);
 
     await market.start(second);
@@ -52,7 +55,7 @@ describe("the live stock stream", { concurrency: true, timeout: 200_000 }, () =>
     const open = async (count: number): Promise<void> => {
       for (let first = 0; first < count; first += 100) {
         const names = items.slice(first, first + 100).map(({ name }) => name);
-        pages.push(...(await Promise.all(names.map((name) => openPage(`${url}/live?name=${name}`)))));
+        pages.push(...(await Promise.all(names.map((name) => openLiveStream(`${url}/live?name=${name}`)))));
       }
     };
     const assertRefused = async (name: string, why: RegExp): Promise<void> => {
@@ -65,22 +68,22 @@ describe("the live stock stream", { concurrency: true, timeout: 200_000 }, () =>
     await assertRefused(`Seat${streams}`, /2000 different items/);
     await open(100);
     await assertRefused("Seat0", /2100 pages/);
-    await buy(url, `Seat${streams - 1}`);
-    await pages[streams - 1]?.until(stockOf(`Seat${streams - 1}`, 1));
+    await buyOne(url, `Seat${streams - 1}`);
+    await pages[streams - 1]?.until(stockEvent(`Seat${streams - 1}`, 1));
     pages[streams - 1]?.close();
     await eventually(
       "the page to be forgotten",
-      async () => (await metric(url, "bazaar_live_pages")) === 2_099,
+      async () => (await metricTotal(url, "bazaar_live_pages")) === 2_099,
     );
-    pages.push(await openPage(`${url}/live?name=Seat${streams}`));
+    pages.push(await openLiveStream(`${url}/live?name=Seat${streams}`));
   });
 
   test("a live stock stream ends when the buyer's token expires", async (t) => {
     const world = await worldFor(t);
-    const buyer = await buyerOf(await addKey(world, "checkout"), "ann", {
+    const buyer = await buyerTokenHeaders(await addKey(world, "checkout"), "ann", {
       exp: Math.ceil(Date.now() / 1_000) + 6,
     });
-    const page = await openPage(`${world.url}/live?name=FishCo`, buyer);
-    assert.deepEqual([await page.next(), await page.next()], [stockOf("FishCo", 1_000), undefined]);
+    const page = await openLiveStream(`${world.url}/live?name=FishCo`, buyer);
+    assert.deepEqual([await page.next(), await page.next()], [stockEvent("FishCo", 1_000), undefined]);
   });
 });

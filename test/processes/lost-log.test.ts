@@ -9,7 +9,7 @@ import { cpSync, rmSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
-import { entry } from "../../lab/harness/processes.ts";
+import { bazaarScriptPath } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import {
@@ -21,51 +21,56 @@ import {
   PostgresCluster,
   skipWithoutPostgres,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
-import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
-import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
+import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
+import { cleanUp, isFullDepth, runSuccessfully, startMarket } from "./market.test-support.ts";
 import { emptyDirectory } from "./recovery.test-support.ts";
 import { Terminal } from "./terminal.test-support.ts";
 
-const allFish = { body: { name: "FishCo", quantity: 1_000 } };
+const orderForAllStock = { body: { name: "FishCo", quantity: 1_000 } };
 
 async function sellEverything({ url }: Market): Promise<void> {
-  assert.equal(dataOf(await call(`${url}/orders`, { ...allFish, key: "all" })).number, 0);
+  assert.equal(dataOf(await call(`${url}/orders`, { ...orderForAllStock, key: "all" })).number, 0);
 }
 
 /** Waits until the replica `name` on this host has failed, and returns its error message. */
-function failureOf(market: Market, name: string): Promise<string> {
+function waitForReplicaFailure(market: Market, name: string): Promise<string> {
   return eventually(`${name} to fail`, async () => (await market.process(name)).failure, 30_000);
 }
 
 async function assertSellsNothing({ url }: Market): Promise<void> {
   assert.equal((await call(`${url}/readyz`)).status, 503);
-  assert.notEqual((await call(`${url}/orders`, allFish)).status, 200);
+  assert.notEqual((await call(`${url}/orders`, orderForAllStock)).status, 200);
 }
 
 /**
  * Runs the recovery commands that `status` prints for a failed replica, and checks the restored market. Returns its
  * data directory.
  */
-async function rescue(t: TestContext, market: Market, name: string, newLog = ""): Promise<{ data: string }> {
+async function runSuggestedRecovery(
+  t: TestContext,
+  market: Market,
+  name: string,
+  newLog = "",
+): Promise<{ data: string }> {
   const { stdout } = await market.run("status");
   const message = stdout.slice(stdout.indexOf(`\n${name} has failed`));
   assert.match(message, new RegExp(`${name} has 1 order, up to position \\d+`));
   const terminal = new Terminal("empty");
   const lines = [...message.matchAll(/^ {4}(bazaar .*)$/gm)].slice(0, 4);
   const [down, backup, restore, up] = lines.map(([, line]) => {
-    return `NEW_LOG='${newLog}'; bazaar() { exec '${process.execPath}' '${entry}' "$@"; }; ${line}`;
+    return `NEW_LOG='${newLog}'; bazaar() { exec '${process.execPath}' '${bazaarScriptPath}' "$@"; }; ${line}`;
   });
   cleanUp(t, () => terminal.close());
   for (const line of [down, backup, restore]) await terminal.run(line);
-  const { said } = terminal.type(`${up} --port 0 --catalogs 0 --console off`);
+  const { said } = terminal.spawnCommand(`${up} --port 0 --catalogs 0 --console off`);
   const url = await eventually(
     "the restored market",
     () => /^ready in .*: (\S+)/m.exec(said.stdout)?.[1],
     60_000,
   );
-  const repeated = await call(`${url}/orders`, { ...allFish, key: "all" });
+  const repeated = await call(`${url}/orders`, { ...orderForAllStock, key: "all" });
   assert.deepEqual([dataOf(repeated).number, repeated.headers.get("idempotent-replayed")], [0, "true"]);
-  assert.equal((await call(`${url}/orders`, allFish)).status, 409);
+  assert.equal((await call(`${url}/orders`, orderForAllStock)).status, 409);
   assert.equal(dataOf(await call(`${url}/orders`, { body: { name: "BoarCo", quantity: 1 } })).number, 1);
   return { data: `${market.data}/restored` };
 }
@@ -75,35 +80,35 @@ test("after etcd loses its data, neither a new host nor a wiped replica creates 
 }, async (t) => {
   const etcd = await startEtcd(t, 1);
   const member = present(etcd.members[0], "a member");
-  const a = await firstHost(t, etcd.url(), { environment: { BAZAAR_TOKEN: "sesame" } });
-  const b = await joinMarket(t, "b", etcd.url(), secretOf(a));
+  const a = await startFirstHost(t, etcd.url(), { environment: { BAZAAR_TOKEN: "sesame" } });
+  const b = await joinMarket(t, "b", etcd.url(), readMarketSecret(a));
   assert.equal((await call(`${b.url}/orders`)).status, 401, "a host that joins is protected too");
   assert.equal((await call(`${b.url}/orders`, { token: "sesame" })).status, 200);
   await sellEverything(b);
   await a.untilHealthy();
   await etcd.wipe(member);
   etcd.startMember(member);
-  assert.match(await failureOf(a, "order-1"), /^The log in etcd or PostgreSQL is gone\./);
-  await failureOf(b, "order-11");
+  assert.match(await waitForReplicaFailure(a, "order-1"), /^The log in etcd or PostgreSQL is gone\./);
+  await waitForReplicaFailure(b, "order-11");
   assert.doesNotMatch(JSON.stringify(dataOf(await call(`${a.url}/cluster`))), /failure|engineProblem/);
 
   assert.match((await b.run("member", "add")).stderr, /The log is lost, and a new replica would fail too/);
-  await assert.rejects(firstHost(t, etcd.url()), /the engine has lost that market/);
+  await assert.rejects(startFirstHost(t, etcd.url()), /the engine has lost that market/);
   emptyDirectory(b.replicaDirectory("order-11"));
   await b.start("order-11");
   await eventually("the emptied replica to fail", async () =>
-    /has no data/.test(await failureOf(b, "order-11")),
+    /has no data/.test(await waitForReplicaFailure(b, "order-11")),
   );
   await assertSellsNothing(b);
   const nothing = await b.run("backup", b.file("empty.backup"), "--from", "order-11");
   assert.equal(nothing.code, 1);
   assert.match(nothing.stderr, /cannot be backed up: the store is empty\n.*another replica/);
-  await assert.rejects(joinMarket(t, "c", etcd.url(), secretOf(a)), /do not create it again/);
+  await assert.rejects(joinMarket(t, "c", etcd.url(), readMarketSecret(a)), /do not create it again/);
 
   await b.stop();
   const second = `${etcd.url()}/second`;
-  const restored = await rescue(t, a, "order-1", second);
-  const joined = await joinMarket(t, "b", second, secretOf(restored));
+  const restored = await runSuggestedRecovery(t, a, "order-1", second);
+  const joined = await joinMarket(t, "b", second, readMarketSecret(restored));
   assert.equal(dataOf(await call(`${joined.url}/stocks/FishCo`)).quantity, 0);
 });
 
@@ -115,25 +120,30 @@ test("after PostgreSQL is rolled back to an older dump, no replica becomes leade
   const urlOf = (name: string): string => `${postgres.url(name)}&replication=external`;
   const run = (program: string, ...words: string[]) =>
     execFileSync(program, ["-d", postgres.url("").replace(/\?.*/, ""), ...words]);
-  const a = await firstHost(t, urlOf("sale"));
+  const a = await startFirstHost(t, urlOf("sale"));
   run("pg_dump", "--format=custom", "--file", a.file("dump"));
   await sellEverything(a);
   run("pg_restore", "--clean", "--single-transaction", a.file("dump"));
-  assert.match(await failureOf(a, "order-1"), /^The log in etcd or PostgreSQL ends before entry \d+/);
+  assert.match(
+    await waitForReplicaFailure(a, "order-1"),
+    /^The log in etcd or PostgreSQL ends before entry \d+/,
+  );
 
   await assertSellsNothing(a);
   await a.stop();
-  const b = await joinMarket(t, "b", urlOf("sale"), secretOf(a), { isReadyWhen: /^front-ends/m });
-  await eventually("the new host to wait", () => /cannot tell whether the log is complete/.test(b.said));
+  const b = await joinMarket(t, "b", urlOf("sale"), readMarketSecret(a), { isReadyWhen: /^front-ends/m });
+  await eventually("the new host to wait", () =>
+    /cannot tell whether the log is complete/.test(b.supervisorOutput),
+  );
   const isLed = async (): Promise<boolean> => /leader \*/.test((await b.run("status")).stdout);
   assert.equal(await isLed(), false);
   await a.up({ catalogs: 0, words: ["--log", urlOf("sale")], isReadyWhen: /^front-ends/m });
-  await failureOf(a, "order-1");
-  await eventually("the new host to hear of it", () => /the log lacks entries/.test(b.said));
+  await waitForReplicaFailure(a, "order-1");
+  await eventually("the new host to hear of it", () => /the log lacks entries/.test(b.supervisorOutput));
   assert.equal(await isLed(), false);
   await b.stop();
   // A normal run skips the recovery commands here, because the previous test already runs them on etcd.
-  if (isFullDepth) await rescue(t, a, "order-1", urlOf("second"));
+  if (isFullDepth) await runSuggestedRecovery(t, a, "order-1", urlOf("second"));
 });
 
 test("a host that kept selling on a rolled-back PostgreSQL log stops when a host that has the lost entries returns", {
@@ -144,8 +154,8 @@ test("a host that kept selling on a rolled-back PostgreSQL log stops when a host
   const url = `${postgres.url("sale")}&replication=external`;
   const run = (program: string, ...words: string[]) =>
     execFileSync(program, ["-d", postgres.url("").replace(/\?.*/, ""), ...words]);
-  const a = await firstHost(t, url);
-  const b = await joinMarket(t, "b", url, secretOf(a));
+  const a = await startFirstHost(t, url);
+  const b = await joinMarket(t, "b", url, readMarketSecret(a));
   await eventually("b to learn how far the market is", () => readHighestPosition(b.data) > newHostPosition);
   await Promise.all([a.stop(), b.stop()]);
   run("pg_dump", "--format=custom", "--file", a.file("dump"));
@@ -159,7 +169,7 @@ test("a host that kept selling on a rolled-back PostgreSQL log stops when a host
 
   const words = ["--log", url, "--host-name", "a"];
   await a.up({ catalogs: 0, words, isReadyWhen: /^front-ends/m });
-  assert.match(await failureOf(a, "order-1"), /^The log in etcd or PostgreSQL differs at entry/);
+  assert.match(await waitForReplicaFailure(a, "order-1"), /^The log in etcd or PostgreSQL differs at entry/);
   await eventually("b to stop selling", async () => (await call(`${b.url}/readyz`)).status === 503);
   await assertSellsNothing(b);
 });
@@ -172,7 +182,7 @@ test("a single replica refuses to run from an outdated copy of its directory, an
     cpSync(copy, directory, { recursive: true });
     await market.start("order-1");
   };
-  await market.hold("order-1");
+  await market.killAndKeepDown("order-1");
   cpSync(directory, market.file("older"), { recursive: true });
   await market.start("order-1");
   await eventually("the market to be ready", async () => (await call(`${market.url}/readyz`)).status === 200);
@@ -181,22 +191,22 @@ test("a single replica refuses to run from an outdated copy of its directory, an
   cpSync(directory, market.file("newer"), { recursive: true });
 
   await market.up();
-  await market.hold("order-1");
+  await market.killAndKeepDown("order-1");
   await replaceBy(market.file("older"));
   assert.match(
-    await failureOf(market, "order-1"),
+    await waitForReplicaFailure(market, "order-1"),
     /but the market had reached position \d+: the log was replaced by an older copy/,
   );
   await assertSellsNothing(market);
   assert.match(
-    await succeed(market, "backup", market.file("older.backup"), "--from", "order-1"),
+    await runSuccessfully(market, "backup", market.file("older.backup"), "--from", "order-1"),
     /newest orders may be missing/,
   );
 
   rmSync(market.file("newer/log"), { recursive: true });
   await replaceBy(market.file("newer"));
   await eventually("the lost log to be noticed", async () =>
-    /log is gone/.test(await failureOf(market, "order-1")),
+    /log is gone/.test(await waitForReplicaFailure(market, "order-1")),
   );
-  await rescue(t, market, "order-1");
+  await runSuggestedRecovery(t, market, "order-1");
 });

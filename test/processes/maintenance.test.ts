@@ -3,25 +3,26 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { seriesOf } from "../../lab/harness/http.ts";
+import { metricByProcess } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import type { DoctorReport } from "../../src/cli/diagnosis/doctor-checks.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
-import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
-import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
+import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
+import { cleanUp, isFullDepth, runSuccessfully, startMarket } from "./market.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
-async function readiness({ url }: Market): Promise<number> {
+async function readyzStatus({ url }: Market): Promise<number> {
   const response = await fetch(`${url}/readyz`);
   await response.text();
   return response.status;
 }
 
-const drain = (host: Market): Promise<string> => succeed(host, "drain", "--grace", "0", "--timeout", "60");
+const drainHost = (host: Market): Promise<string> =>
+  runSuccessfully(host, "drain", "--grace", "0", "--timeout", "60");
 
-async function order({ url }: Market): Promise<number> {
+async function placeOrderStatus({ url }: Market): Promise<number> {
   const body = JSON.stringify({ name: "FishCo", quantity: 1, type: "sell" });
   const response = await fetch(`${url}/api/orders`, {
     method: "POST",
@@ -32,7 +33,7 @@ async function order({ url }: Market): Promise<number> {
   return response.status;
 }
 
-async function startEngine(t: TestContext): Promise<string> {
+async function startSingleEtcd(t: TestContext): Promise<string> {
   const etcd = await EtcdCluster.start(1);
   cleanUp(t, () => etcd.close());
   const [endpoint] = etcd.options.endpoints;
@@ -42,11 +43,11 @@ async function startEngine(t: TestContext): Promise<string> {
 test("on three hosts under load, no order fails while the leader's host is drained and stopped", {
   skip,
 }, async (t) => {
-  const url = await startEngine(t);
-  const a = await firstHost(t, url);
+  const url = await startSingleEtcd(t);
+  const a = await startFirstHost(t, url);
   const [b, c] = await Promise.all([
-    joinMarket(t, "b", url, secretOf(a)),
-    joinMarket(t, "c", url, secretOf(a)),
+    joinMarket(t, "b", url, readMarketSecret(a)),
+    joinMarket(t, "c", url, readMarketSecret(a)),
   ]);
   await eventually("each front-end to reach all replicas", async () => {
     const frontends = await a.processes("frontend");
@@ -54,8 +55,8 @@ test("on three hosts under load, no order fails while the leader's host is drain
   });
   if ((await a.leader()) !== "order-1") {
     // Starting b and c may have slowed host a enough to lose the leadership. Draining both hands it back to host a.
-    for (const host of [b, c]) await drain(host);
-    for (const host of [b, c]) await succeed(host, "drain", "--undo");
+    for (const host of [b, c]) await drainHost(host);
+    for (const host of [b, c]) await runSuccessfully(host, "drain", "--undo");
   }
   assert.equal(await a.leader(), "order-1");
 
@@ -63,27 +64,29 @@ test("on three hosts under load, no order fails while the leader's host is drain
   let isShopping = true;
   const shop = async (host: Market, goesOn = async () => isShopping): Promise<void> => {
     while (await goesOn()) {
-      outcomes.push(await order(host).catch(String));
+      outcomes.push(await placeOrderStatus(host).catch(String));
       if (!isFullDepth) await sleep(30);
     }
   };
   // Like a load balancer, these clients stop using their host as soon as its `/readyz` fails.
-  const leaving = [a, a].map((host) => shop(host, async () => isShopping && (await readiness(host)) === 200));
+  const leaving = [a, a].map((host) =>
+    shop(host, async () => isShopping && (await readyzStatus(host)) === 200),
+  );
   const staying = [b, b, c, c].map((host) => shop(host));
   const moreOrders = (least = outcomes.length + 20) =>
     eventually("more orders", () => outcomes.length >= least);
   try {
     await moreOrders();
-    assert.match(await drain(a), /drained: .* order-[12]1 on the host [bc] leads/);
+    assert.match(await drainHost(a), /drained: .* order-[12]1 on the host [bc] leads/);
     await Promise.all(leaving);
-    assert.equal(await readiness(a), 503);
+    assert.equal(await readyzStatus(a), 503);
     assert.match(
       (await b.run("status")).stdout,
       /^frontend-1 +a +frontend +draining .*^the host a is draining/ms,
     );
-    const draining = await seriesOf(b.url, "bazaar_draining", 3);
+    const draining = await metricByProcess(b.url, "bazaar_draining", 3);
     assert.deepEqual([...draining.values()].sort(), [0, 0, 1]);
-    await succeed(a, "down");
+    await runSuccessfully(a, "down");
     await moreOrders();
   } finally {
     isShopping = false;
@@ -98,32 +101,32 @@ if (isFullDepth) {
   test("a draining host reports not ready, still serves requests, and leads only while no other host can", {
     skip,
   }, async (t) => {
-    const url = await startEngine(t);
-    const a = await firstHost(t, url);
-    assert.match(await drain(a), /drained: .* order-1 still leads, because no other host can/);
-    assert.deepEqual([await readiness(a), await order(a)], [503, 200]);
+    const url = await startSingleEtcd(t);
+    const a = await startFirstHost(t, url);
+    assert.match(await drainHost(a), /drained: .* order-1 still leads, because no other host can/);
+    assert.deepEqual([await readyzStatus(a), await placeOrderStatus(a)], [503, 200]);
 
     const { pid } = await a.process("frontend-1");
     await a.kill("frontend-1");
-    const b = await joinMarket(t, "b", url, secretOf(a));
+    const b = await joinMarket(t, "b", url, readMarketSecret(a));
     await eventually("the front-end to restart", async () => {
       const row = await a.process("frontend-1");
       return row.up && row.pid !== pid;
     });
     await eventually("a successor", async () => (await a.status()).drain?.hasSuccessor);
-    assert.match(await drain(a), /drained: .* order-11 on the host b leads/);
-    assert.deepEqual([await readiness(a), await order(a)], [503, 200]);
+    assert.match(await drainHost(a), /drained: .* order-11 on the host b leads/);
+    assert.deepEqual([await readyzStatus(a), await placeOrderStatus(a)], [503, 200]);
 
-    assert.match(await drain(b), /drained: .* order-11 still leads, because no other host can/);
-    assert.equal(await succeed(a, "drain", "--undo"), "this host is no longer draining\n");
-    assert.equal(await b.leaderAfter("order-11"), "order-1");
-    await eventually("the host to be ready", async () => (await readiness(a)) === 200);
+    assert.match(await drainHost(b), /drained: .* order-11 still leads, because no other host can/);
+    assert.equal(await runSuccessfully(a, "drain", "--undo"), "this host is no longer draining\n");
+    assert.equal(await b.waitForLeaderOtherThan("order-11"), "order-1");
+    await eventually("the host to be ready", async () => (await readyzStatus(a)) === 200);
   });
 }
 
 test("a market on one machine can be drained, and `doctor` reports the drain among its problems", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0, openFilesMax: 1_024 });
-  assert.match(await drain(market), /drained: .* order-1 still leads/);
+  assert.match(await drainHost(market), /drained: .* order-1 still leads/);
   const { code, stdout } = await market.run("doctor", "--json");
   const { findings, unchecked } = JSON.parse(stdout) as DoctorReport;
   const titles = findings.map(({ title }) => title);

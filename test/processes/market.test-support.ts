@@ -22,7 +22,7 @@ export const isFullDepth = process.env.BAZAAR_TEST_DEPTH === "full";
  * How long tests wait for a front-end to get a cache lease. The leader withholds leases for up to 16 s after each slow
  * acknowledgement, which can happen several times in a row.
  */
-export const leaseWithinMs = 60_000;
+export const leaseTimeoutMs = 60_000;
 
 const freshStatusWithinMs = 3_000;
 
@@ -55,7 +55,7 @@ export function temporaryDirectory(t: TestContext): string {
  * Prints the market's last output if the test failed. `context` is `unknown`, because Node's types lack its `passed`
  * field.
  */
-function describeFailure(context: unknown, market: Market | undefined): void {
+function printOutputIfFailed(context: unknown, market: Market | undefined): void {
   const { name, passed } = context as { readonly name: string; readonly passed: boolean };
   if (!passed) console.error(`${name} failed. Its market's last words:\n${market?.describe()}`);
 }
@@ -67,9 +67,9 @@ export async function startMarket(
   { awaitsLeader = true } = {},
 ): Promise<Market> {
   const market = await Market.start({ freshStatusWithinMs, ...options });
-  t.afterEach((part) => describeFailure(part, market));
+  t.afterEach((part) => printOutputIfFailed(part, market));
   cleanUp(t, async () => {
-    describeFailure(t, market);
+    printOutputIfFailed(t, market);
     await market.close();
   });
   if (awaitsLeader) await market.awaitPreferredLeader();
@@ -83,13 +83,13 @@ export function shareMarket(options: MarketOptions = {}): () => Market {
     market = await Market.start({ freshStatusWithinMs, ...options });
     await market.awaitPreferredLeader();
   });
-  afterEach((context) => describeFailure(context, market));
+  afterEach((context) => printOutputIfFailed(context, market));
   after(() => market?.close());
   return () => present(market, "the market");
 }
 
 /** Runs a subcommand that must succeed. Returns what it wrote to standard error. */
-export async function succeed(
+export async function runSuccessfully(
   market: Market,
   subcommand: string,
   ...words: readonly string[]

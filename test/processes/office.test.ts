@@ -9,18 +9,23 @@ import { test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
 import { root } from "../../scripts/check.ts";
 import { makeCertificate, skipWithoutOpenssl } from "../../src/lib/certificate.test-support.ts";
-import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
+import {
+  assertAccessible,
+  collectPageErrors,
+  launchChromium,
+  skipWithoutChromium,
+} from "./browser.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 
-const evil = "<img src=x onerror=alert(1)>";
-const shopify = `Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price,Status
+const htmlInjectionText = "<img src=x onerror=alert(1)>";
+const shopifyExportCsv = `Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price,Status
 runner,Runner,Size,41,R-41,shopify,30,129.00,active
 runner,,,42,R-42,shopify,4,139.00,
-evil,${evil},Title,Default Title,E-1,shopify,9,0.35,active
+evil,${htmlInjectionText},Title,Default Title,E-1,shopify,9,0.35,active
 `;
 
 test("a shopkeeper can do the daily tasks in the back office, in a browser over TLS", {
-  skip: withoutChromium || skipWithoutOpenssl,
+  skip: skipWithoutChromium || skipWithoutOpenssl,
 }, async (t) => {
   const { cert, key } = makeCertificate(t);
   const market = await startMarket(t, {
@@ -43,7 +48,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   const page = await context.newPage();
   page.setDefaultTimeout(25_000);
   const wrong: string[] = [];
-  watchPage(page, market.url, wrong, { expectsRefusals: true });
+  collectPageErrors(page, market.url, wrong, { expectsRefusals: true });
 
   const send = (secret: string, method: string, path: string, data?: object) =>
     page.request.fetch(`${market.url}/${path}`, {
@@ -93,7 +98,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   await t.test(
     "the shopkeeper can import a Shopify file, and a file whose columns must be assigned",
     async () => {
-      await importFile(shopify);
+      await importFile(shopifyExportCsv);
       await row(/Runner.*41.*€129\.00 30/).waitFor();
       await looksRight("import");
       assert.deepEqual(await api("GET", "shoes"), []);
@@ -150,10 +155,10 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
     await show("Items");
     await follow("Runner");
     await click("Open a sale");
-    await dialog.getByLabel("Name of the sale").fill(evil);
+    await dialog.getByLabel("Name of the sale").fill(htmlInjectionText);
     await click("Create the sale", dialog);
-    await page.getByRole("heading", { name: evil }).waitFor();
-    const sale = `sales/${encodeURIComponent(evil)}`;
+    await page.getByRole("heading", { name: htmlInjectionText }).waitFor();
+    const sale = `sales/${encodeURIComponent(htmlInjectionText)}`;
     for (
       let place = { status: "", ticket: undefined };
       place.status !== "admitted";
@@ -175,12 +180,16 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       { sku: "R-41", quantity: 2 },
       { sku: "E-1", quantity: 3 },
     ];
-    const { number } = await api("POST", "orders", { lines, customer: evil, reference: "pay-1" });
+    const { number } = await api("POST", "orders", {
+      lines,
+      customer: htmlInjectionText,
+      reference: "pay-1",
+    });
     for (const customer of ["bob", "cleo"])
       await api("POST", "orders", { sku: "R-42", quantity: 1, customer });
     await show("Orders");
     await row(/cleo/).waitFor();
-    await page.getByLabel("Customer").fill(evil);
+    await page.getByLabel("Customer").fill(htmlInjectionText);
     await page.keyboard.press("Enter");
     await row(/cleo/).waitFor({ state: "detached" });
     await page.reload();
@@ -295,7 +304,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
         .getByText(/^whsec_/)
         .waitFor();
       await api("POST", "shoes", { name: "Rare", priceMinor: 1, quantity: 0 });
-      await api("POST", "waiting-list", { name: "Rare", customer: evil });
+      await api("POST", "waiting-list", { name: "Rare", customer: htmlInjectionText });
       await row(/Last error: .* failing/).waitFor();
       await looksRight("webhooks");
       await show("Overview");
@@ -376,7 +385,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
 
   await t.test("the import preview shows that a changed Shopify file would rename a product", async () => {
     await show("Import");
-    await importFile(shopify.replace("Runner", "Racer"));
+    await importFile(shopifyExportCsv.replace("Runner", "Racer"));
     await row(/^Runner.*42 product: Racer/).waitFor();
   });
 
@@ -457,7 +466,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
           "Shipping amount": "4,90",
           "Discount amount": "10.01",
           Customer: "erin@example.com",
-          Address: evil,
+          Address: htmlInjectionText,
           "Tax amount": "19%",
           "Tax name": "VAT",
         },
@@ -552,7 +561,8 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       await api("POST", "shoes", { name: "LP", priceMinor: 2000, quantity: 9 });
       await api("POST", "shoes", { name: "Box", priceMinor: 3000, uses: [{ name: "LP", units: 1 }] });
       const buy = async () =>
-        (await api("POST", "orders", { name: "Box", quantity: 1, metadata: { address: evil } })).number;
+        (await api("POST", "orders", { name: "Box", quantity: 1, metadata: { address: htmlInjectionText } }))
+          .number;
       const missed = await buy();
       await page.getByRole("searchbox").fill("LP");
       await page.keyboard.press("Enter");
@@ -608,7 +618,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
         "/locations",
         "/keys",
       ];
-      for (const place of [...places, "/import", `/sales?name=${encodeURIComponent(evil)}`]) {
+      for (const place of [...places, "/import", `/sales?name=${encodeURIComponent(htmlInjectionText)}`]) {
         await page.goto(`${market.url}/office#${place}`);
         await page.reload();
         await main.getByRole("heading", { level: 1 }).waitFor();
@@ -638,7 +648,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   );
 
   await t.test("while the market is down, the back office says so in plain language", async () => {
-    await market.hold("order-1");
+    await market.killAndKeepDown("order-1");
     await click("Menu", page.getByRole("banner"));
     await show("Holds");
     await page.getByRole("alert").getByText("The market does not answer at the moment").waitFor();

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
-import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
+import { root, signalProcessGroup, Terminal } from "./terminal.test-support.ts";
 
 test("following docs/open-a-shop.md produces a paid order on a market that refuses anonymous orders", async (t) => {
   const page = readFileSync(join(root, "docs/open-a-shop.md"), "utf8");
@@ -18,7 +18,7 @@ test("following docs/open-a-shop.md produces a paid order on a market that refus
   const terminal = new Terminal("project", "my-shop/data");
   t.after(() => terminal.close());
   assert.ok((await terminal.run(init)).endsWith(`    ${start}\n`));
-  const { url, said, child } = await terminal.start(`${start} --port 0`);
+  const { url, said, child } = await terminal.startMarket(`${start} --port 0`);
   assert.ok(said.stdout.includes(`office      ${url}/office\n`), said.stdout);
   const [token = "", key] = (said.stdout + (await terminal.run(keys))).match(/bzk_[\w-]{20,}/g) ?? [];
   const send = async (command = "", id = "") =>
@@ -50,10 +50,10 @@ test("following docs/open-a-shop.md produces a paid order on a market that refus
           body: { kind: "private", hideSalesFigures: false },
         }),
       );
-      signalGroup(child, "SIGINT");
+      signalProcessGroup(child, "SIGINT");
       await once(child, "close");
       assert.notDeepEqual(readdirSync(join(terminal.directory, "my-shop/archive")), []);
-      const again = await terminal.start(`${start} --port 0 --catalogs 0`);
+      const again = await terminal.startMarket(`${start} --port 0 --catalogs 0`);
       assert.match(again.said.stdout, /^key +use yours/m);
       const defaults = dataOf(await call(`${again.url}/item-defaults`, { token }));
       assert.deepEqual(defaults, { requiresShipping: true, saleUnitsPerBuyer: 2 });

@@ -17,35 +17,35 @@ import {
   PostgresCluster,
   skipWithoutPostgres,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
-import { overridesIn, refusalOf } from "../operators/commands.ts";
-import { caughtUp, waitForArchiveReport } from "./archive.test-support.ts";
-import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
+import { extractSuggestedOverrides, findStartupRefusal } from "../operators/commands.ts";
+import { waitForArchiveReport, waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
+import { joinMarket, readMarketSecret, startFirstHost } from "./hosts.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-const buy = async ({ url }: Market) =>
+const placeOrder = async ({ url }: Market) =>
   dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
 
-async function refused(market: Market): Promise<string> {
+async function assertStartRefused(market: Market): Promise<string> {
   await assert.rejects(market.up(), /exited with 2/);
   await market.stop();
-  return market.said;
+  return market.supervisorOutput;
 }
 
-function replace(directory: string, by: string): void {
+function replaceDirectory(directory: string, by: string): void {
   rmSync(directory, { recursive: true });
   renameSync(by, directory);
 }
 
 /** Places an order, copies the data directory to the file `snapshot`, places a second order, and stops the market. */
 async function sellAfterSnapshot(market: Market, atSnapshot?: () => void): Promise<void> {
-  await buy(market);
-  await caughtUp(market);
+  await placeOrder(market);
+  await waitUntilArchiveCaughtUp(market);
   await market.stop();
   cpSync(market.data, market.file("snapshot"), { recursive: true });
   atSnapshot?.();
   await market.up();
-  await buy(market);
-  await caughtUp(market);
+  await placeOrder(market);
+  await waitUntilArchiveCaughtUp(market);
   await market.stop();
 }
 
@@ -60,14 +60,14 @@ test("a market refuses to start from a data directory that lacks orders which it
     async () => {
       renameSync(market.data, market.file("old"));
       renameSync(market.file("snapshot"), market.data);
-      const said = await refused(market);
-      assert.match(said, new RegExp(`${market.cluster}  1 order until 2`));
+      const said = await assertStartRefused(market);
+      assert.match(said, new RegExp(`${market.clusterName}  1 order until 2`));
       const words = /`bazaar (restore .*)`/.exec(said)?.[1]?.split(" ") ?? [];
       assert.equal((await bazaar(...words)).code, 0);
-      replace(market.data, `${words.at(-1)}`);
+      replaceDirectory(market.data, `${words.at(-1)}`);
       await market.up();
-      assert.equal(await buy(market), 2);
-      assert.deepEqual((await caughtUp(market)).warnings, []);
+      assert.equal(await placeOrder(market), 2);
+      assert.deepEqual((await waitUntilArchiveCaughtUp(market)).warnings, []);
       await market.stop();
     },
   );
@@ -75,12 +75,15 @@ test("a market refuses to start from a data directory that lacks orders which it
   await t.test(
     "once a restored market has taken an order, the original data directory is refused unless --ignore-archived is given",
     async () => {
-      const successor = market.cluster;
-      replace(market.data, market.file("old"));
-      const said = await refused(market);
+      const successor = market.clusterName;
+      replaceDirectory(market.data, market.file("old"));
+      const said = await assertStartRefused(market);
       assert.match(said, new RegExp(`${successor}  1 order until 2`));
-      await market.up({ ...options, words: [...options.words, "--ignore-archived", ...overridesIn(said)] });
-      assert.deepEqual((await caughtUp(market)).warnings, []);
+      await market.up({
+        ...options,
+        words: [...options.words, "--ignore-archived", ...extractSuggestedOverrides(said)],
+      });
+      assert.deepEqual((await waitUntilArchiveCaughtUp(market)).warnings, []);
       await market.stop();
     },
   );
@@ -103,19 +106,19 @@ test("an unreadable folder in the archive causes a warning in status, doctor and
 test("the check for outdated data accepts a lagging or empty replica, as long as one peer has all archived orders", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { catalogs: 0, words: ["--archive", archive] });
-  await market.hold("order-1");
+  await market.killAndKeepDown("order-1");
   await eventually("an order", () =>
-    buy(market).then(
+    placeOrder(market).then(
       () => true,
       () => false,
     ),
   );
-  await caughtUp(market);
+  await waitUntilArchiveCaughtUp(market);
   await market.stop();
   rmSync(market.replicaDirectory("order-2"), { recursive: true });
-  assert.equal(await refusalOf(market.data, archive), undefined);
+  assert.equal(await findStartupRefusal(market.data, archive), undefined);
   rmSync(market.replicaDirectory("order-3"), { recursive: true });
-  assert.match(`${await refusalOf(market.data, archive)}`, /\d orders? until/);
+  assert.match(`${await findStartupRefusal(market.data, archive)}`, /\d orders? until/);
 });
 
 test("with the log in PostgreSQL, an old data directory is refused only if the log was rolled back too", {
@@ -128,15 +131,18 @@ test("with the log in PostgreSQL, an old data directory is refused only if the l
     execFileSync(program, ["-d", url.replace(/\?.*/, ""), ...words]);
   const location = temporaryDirectory(t);
   const words = ["--archive", location];
-  const a = await firstHost(t, url, { words });
+  const a = await startFirstHost(t, url, { words });
   await sellAfterSnapshot(a, () => run("pg_dump", "--format=custom", "--file", a.file("dump")));
-  replace(a.data, a.file("snapshot"));
+  replaceDirectory(a.data, a.file("snapshot"));
   await guardStart(
     { data: a.data, location, name: "stocks", ignored: [], engineUrl: url },
     readCluster(a.data, { engine: "postgres" }),
     () => {},
   );
   run("pg_restore", "--clean", "--single-transaction", a.file("dump"));
-  assert.match(await refused(a), / 1 order until/);
-  await assert.rejects(joinMarket(t, "b", url, secretOf(a), { words }), /exited with 2[\s\S]* 1 order until/);
+  assert.match(await assertStartRefused(a), / 1 order until/);
+  await assert.rejects(
+    joinMarket(t, "b", url, readMarketSecret(a), { words }),
+    /exited with 2[\s\S]* 1 order until/,
+  );
 });

@@ -5,42 +5,48 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { bazaar, exitOf, hasExited, outputOf } from "../../lab/harness/processes.ts";
+import { bazaar, collectOutput, hasExited, waitForExit } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { startReceiver } from "../../src/api/routes/webhooks/receiver-example.test-support.ts";
 import { retryPauseMs } from "../../src/api/routes/webhooks/retry-pause.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { cleanUp, isFullDepth, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import {
+  cleanUp,
+  isFullDepth,
+  runSuccessfully,
+  startMarket,
+  temporaryDirectory,
+} from "./market.test-support.ts";
 
 /** The time allowed for delivering all webhooks, in addition to the longest possible pause between two retries. */
-const deliveriesWithinMs = 30_000;
+const deliveryTimeoutMs = 30_000;
 
-interface Example {
+interface ExampleFile {
   readonly text: string;
   /** The output that the page shows for this program, if any. */
   readonly prints: string | undefined;
 }
 
-const address = /http:\/\/127\.0\.0\.1:(\d+)/g;
+const localUrlPattern = /http:\/\/127\.0\.0\.1:(\d+)/g;
 
-const page = readFileSync(new URL("../../docs/own-shop.md", import.meta.url), "utf8");
+const guideText = readFileSync(new URL("../../docs/own-shop.md", import.meta.url), "utf8");
 
 /** Finds the `bazaar` command in the guide that starts with `beginning`, and returns its remaining arguments. */
-function wordsAfter(beginning: string): readonly string[] {
-  const [, words] = new RegExp(`^npx --no-install bazaar ${beginning} (.*)$`, "m").exec(page) ?? [];
+function documentedArguments(beginning: string): readonly string[] {
+  const [, words] = new RegExp(`^npx --no-install bazaar ${beginning} (.*)$`, "m").exec(guideText) ?? [];
   return present(words, beginning).split(" ");
 }
 
 /**
  * Extracts the files that the guide tells its reader to save, by name. Asserts that each uses the right market's port.
  */
-function readExamples(): ReadonlyMap<string, Example> {
-  const examples = new Map<string, Example>();
+function readExamples(): ReadonlyMap<string, ExampleFile> {
+  const examples = new Map<string, ExampleFile>();
   let last = "";
   let port = "";
-  for (const [, before = "", language, text = ""] of page.matchAll(/(.*?)^```(\w+)\n(.*?)^```$/gms)) {
+  for (const [, before = "", language, text = ""] of guideText.matchAll(/(.*?)^```(\w+)\n(.*?)^```$/gms)) {
     if (text.includes("bazaar up")) port = /--port (\d+)/.exec(text)?.[1] ?? "8000";
     if (language === "sh") continue;
     if (language === "text") {
@@ -48,7 +54,7 @@ function readExamples(): ReadonlyMap<string, Example> {
       continue;
     }
     last = present(before.match(/`[\w-]+\.\w+`/g)?.at(-1), "the file's name").slice(1, -1);
-    for (const [, used] of text.matchAll(address)) assert.equal(used, port, `the port in ${last}`);
+    for (const [, used] of text.matchAll(localUrlPattern)) assert.equal(used, port, `the port in ${last}`);
     examples.set(last, { text, prints: undefined });
   }
   return examples;
@@ -58,7 +64,7 @@ function readExamples(): ReadonlyMap<string, Example> {
  * Makes `import "bazaar"` load the client's sources below `folder`. A JavaScript file re-exports them, because Node
  * does not run TypeScript that lies inside `node_modules`.
  */
-function linkPackage(folder: string): void {
+function linkClientPackage(folder: string): void {
   const linked = join(folder, "node_modules/bazaar");
   mkdirSync(linked, { recursive: true });
   writeFileSync(join(linked, "package.json"), JSON.stringify({ type: "module", exports: "./index.js" }));
@@ -70,7 +76,7 @@ function linkPackage(folder: string): void {
  * Events that can happen to a hold during payment: a description, code to insert into server.mjs, and what the buyer
  * must get.
  */
-const duringPayment = [
+const eventsDuringPayment = [
   [
     "another server settles it",
     "await client.settlePayment(id, { reference, totalMinor, version })",
@@ -89,7 +95,7 @@ const duringPayment = [
  * Dishonest checkout requests: a description, a text in checkout.mjs and its replacement, and the server's expected
  * answer.
  */
-const dishonest = [
+const dishonestRequests = [
   ["the hold of another buyer", 'pay("ada"', 'pay("eve"', "this is not your basket"],
   ["a hold that does not exist", "basket.hold.id", '"0".repeat(32)', "this is not your basket"],
   ["something that is no id", "basket.hold.id", '"abc"', "this is not your basket"],
@@ -104,25 +110,30 @@ const dishonest = [
 
 test("the example programs of docs/own-shop.md work as documented while leaders are killed, and lose no unit or webhook", async (t) => {
   const examples = readExamples();
-  const example = (name: string): Example => present(examples.get(name), name);
+  const example = (name: string): ExampleFile => present(examples.get(name), name);
   const folder = temporaryDirectory(t);
-  assert.equal((await bazaar("init", folder, ...wordsAfter("init ."))).code, 0);
-  const settings = ["--config", join(folder, "bazaar.json"), ...wordsAfter("up --config bazaar.json")];
+  assert.equal((await bazaar("init", folder, ...documentedArguments("init ."))).code, 0);
+  const settings = [
+    "--config",
+    join(folder, "bazaar.json"),
+    ...documentedArguments("up --config bazaar.json"),
+  ];
   const market = await startMarket(t, {
     catalogs: 0,
     words: [...settings, "--allow-private-webhooks"],
   });
   const { url, directory } = market;
   const addKey = async (name: string): Promise<string> => {
-    const { stdout } = await market.run("key", "add", name, ...wordsAfter(`key add ${name}`));
+    const { stdout } = await market.run("key", "add", name, ...documentedArguments(`key add ${name}`));
     return present(/bzk_\S+/.exec(stdout)?.[0], "the key's secret");
   };
   const keys = { CHECKOUT_KEY: await addKey("web"), READ_KEY: await addKey("books") };
   assert.equal((await fetch(`${url}/orders/0`)).status, 401);
-  linkPackage(directory);
-  for (const [name, { text }] of examples) writeFileSync(market.file(name), text.replaceAll(address, url));
+  linkClientPackage(directory);
+  for (const [name, { text }] of examples)
+    writeFileSync(market.file(name), text.replaceAll(localUrlPattern, url));
   const sale = readFileSync(new URL("../../examples/tea-shop/sale.mjs", import.meta.url), "utf8");
-  writeFileSync(market.file("sale.mjs"), sale.replaceAll(address, url));
+  writeFileSync(market.file("sale.mjs"), sale.replaceAll(localUrlPattern, url));
   const start = (name: string) => {
     const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", name], {
       cwd: directory,
@@ -133,32 +144,32 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
     return child;
   };
   const run = async (name: string): Promise<string> => {
-    const { code, stdout, stderr } = await exitOf(start(name));
+    const { code, stdout, stderr } = await waitForExit(start(name));
     assert.equal(code, 0, `${name}: ${stdout}${stderr}`);
     return stdout;
   };
   const client = new BazaarClient({ url, token: keys.READ_KEY });
   cleanUp(t, () => client.close());
 
-  await succeed(market, "import", market.file("items.csv"));
+  await runSuccessfully(market, "import", market.file("items.csv"));
   const port = await choosePort();
   const { stdout: added } = await market.run("webhook", "add", `http://127.0.0.1:${port}/changes`);
   const [, id = "", secret = ""] = /^webhook (\d+) gets .*\nsecret .*: (whsec_\S+)\n$/.exec(added) ?? [];
   assert.notEqual(secret, "", added);
   const webhookAddedAt = performance.now();
-  const followed = outputOf(start("follow.mjs"));
+  const followed = collectOutput(start("follow.mjs"));
   for (const name of ["checkout.mjs", "refund.mjs"]) assert.equal(await run(name), example(name).prints);
 
   const selling = run("sale.mjs");
   // The promise is awaited below. This handler only prevents an unhandled rejection until then.
   selling.catch(() => {});
   await eventually("the first buyer", async () => (await client.orders({ after: 0 })).orders.length > 0);
-  const first = await market.strikeLeader("kill");
-  await market.leaderAfter(first);
+  const first = await market.killOrPauseLeader("kill");
+  await market.waitForLeaderOtherThan(first);
   // At full depth, keep the webhook receiver down for a minute, so that the retry backoff grows.
   if (isFullDepth) await sleep(60_000);
   const receiver = await startReceiver({ after: (cleanup) => cleanUp(t, cleanup) }, { port, secret });
-  await market.strikeLeader("kill");
+  await market.killOrPauseLeader("kill");
   const said = await selling;
 
   const [, left, sold] = /^(\d+) left \+ 0 held \+ (\d+) sold = 150 of 150$/m.exec(said) ?? [];
@@ -186,13 +197,13 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
   await eventually(
     "all deliveries",
     () => receiver.lines.length >= expected.length,
-    longestPauseMs + deliveriesWithinMs,
+    longestPauseMs + deliveryTimeoutMs,
   );
   assert.deepEqual(receiver.lines, expected);
   const lines = (): readonly string[] => followed.stdout.trimEnd().split("\n");
   await eventually("the follower", () => lines().length >= seen.length);
   assert.deepEqual(lines(), seen);
-  assert.equal(await market.differences("--deep"), "");
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
 
   const shop = new BazaarClient({ url, token: keys.CHECKOUT_KEY });
   cleanUp(t, () => shop.close());
@@ -213,13 +224,13 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
       .text.replace(from, to)
       .replace("Golden Needle", "Sencha")
       .replaceAll('"ada"', `"${customer}"`);
-    writeFileSync(market.file("server.mjs"), server.replaceAll(address, url));
-    writeFileSync(market.file("checkout.mjs"), program.replaceAll(address, url));
+    writeFileSync(market.file("server.mjs"), server.replaceAll(localUrlPattern, url));
+    writeFileSync(market.file("checkout.mjs"), program.replaceAll(localUrlPattern, url));
     return { said: await run("checkout.mjs"), orders: (await shop.orders({ customer })).orders };
   };
   assert.equal((await shop.orders({ customer: "ada", reference: "payment-17" })).orders.length, 1);
 
-  for (const [what, meanwhile, outcome] of duringPayment) {
+  for (const [what, meanwhile, outcome] of eventsDuringPayment) {
     await t.test(
       `the example server.mjs gives the buyer ${outcome} if ${what} during the payment`,
       async () => {
@@ -275,7 +286,7 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
       );
     },
   );
-  for (const [what, from, to, answer] of dishonest) {
+  for (const [what, from, to, answer] of dishonestRequests) {
     await t.test(
       `the example server.mjs neither charges nor places an order when the browser sends ${what}`,
       async () => {

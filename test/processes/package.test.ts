@@ -20,15 +20,19 @@ import { join, relative } from "node:path";
 import { after, before, test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { isCi } from "../../scripts/test-file.ts";
-import { number, sheetXml, workbook } from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
+import {
+  buildWorkbook,
+  numericCell,
+  sheetXml,
+} from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
-import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
+import { root, signalProcessGroup, Terminal } from "./terminal.test-support.ts";
 
-const quickly = "--prefer-offline --no-audit --no-fund";
+const fastInstallFlags = "--prefer-offline --no-audit --no-fund";
 /** This timeout allows for a busy machine and empty caches. */
-const installWithinMs = 200_000;
+const installTimeoutMs = 200_000;
 const tsc = join(root, "node_modules/.bin/tsc");
 const esbuild = join(root, "node_modules/.bin/esbuild");
 
@@ -41,19 +45,19 @@ before(async () => {
     await terminal.run(
       `cd '${root}' && npm pack ${folder} --silent ${unbuilt} --pack-destination '${terminal.directory}'`,
     );
-  await terminal.run(`npm install ${quickly} ./bazaar-*.tgz`, installWithinMs);
+  await terminal.run(`npm install ${fastInstallFlags} ./bazaar-*.tgz`, installTimeoutMs);
   symlinkSync(join(root, "node_modules/@types"), join(terminal.directory, "node_modules/@types"));
 });
 
 /** Lists the files of the `bazaar` package installed in `folder`. */
-function installed(folder: string): readonly string[] {
+function listInstalledFiles(folder: string): readonly string[] {
   const cwd = join(folder, "node_modules/bazaar");
   const found = globSync("**", { cwd, withFileTypes: true }).filter((entry) => entry.isFile());
   return found.map((entry) => relative(cwd, join(entry.parentPath, entry.name))).sort();
 }
 
 test("the npm package contains the documentation, LICENSE and NOTICE, but no tests or mutation-testing code", () => {
-  const files = installed(terminal.directory);
+  const files = listInstalledFiles(terminal.directory);
   for (const name of [
     "LICENSE",
     "NOTICE",
@@ -78,7 +82,10 @@ test("the bazaar-client package installs without dependencies, is under 1 MB, an
   symlinkSync(root, join(shop.directory, "bazaar"));
   const [, commands] =
     /^## Installation.*?^```sh\n(.*?)\n```/ms.exec(readFileSync(join(root, "docs/client.md"), "utf8")) ?? [];
-  await shop.run(`set -e; cd shop; echo {} > package.json; ${commands} ${quickly}`, installWithinMs);
+  await shop.run(
+    `set -e; cd shop; echo {} > package.json; ${commands} ${fastInstallFlags}`,
+    installTimeoutMs,
+  );
 
   const cwd = join(project, "node_modules");
   assert.deepEqual(globSync("*", { cwd }).sort(), ["bazaar-client"]);
@@ -100,7 +107,7 @@ test("the bazaar-client package installs without dependencies, is under 1 MB, an
 /**
  * Writes each TypeScript example of the client's documentation to a file. Returns each file with its documented output.
  */
-function examples(url: string): readonly { readonly file: string; readonly prints: string }[] {
+function writeClientExamples(url: string): readonly { readonly file: string; readonly prints: string }[] {
   const guide = ["docs/client.md", "test/processes/client-examples.md"]
     .map((path) => readFileSync(join(root, path), "utf8"))
     .join("\n");
@@ -114,7 +121,7 @@ function examples(url: string): readonly { readonly file: string; readonly print
 }
 
 test("a market started with npx from the installed package runs every example of the client's guide with the documented output", async (t) => {
-  const up = await terminal.start("exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1");
+  const up = await terminal.startMarket("exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1");
   assert.match(await terminal.run("npx --no-install bazaar status"), /leads in term/);
   const headers = { accept: "text/html" };
   for (const page of ["office", "openapi.html", "docs/client.md"]) {
@@ -123,13 +130,13 @@ test("a market started with npx from the installed package runs every example of
 
   const sheet = sheetXml([
     ["name", "price"],
-    ["Pen", number("2")],
+    ["Pen", numericCell("2")],
   ]);
-  writeFileSync(join(terminal.directory, "items.xlsx"), workbook({ Items: sheet }));
+  writeFileSync(join(terminal.directory, "items.xlsx"), buildWorkbook({ Items: sheet }));
   assert.match(await terminal.run("npx --no-install bazaar import items.xlsx --dry-run"), /^1 added/m);
 
   const strictly = `'${tsc}' --ignoreConfig --strict --target es2024 --types node example-*.mts`;
-  const files = examples(up.url);
+  const files = writeClientExamples(up.url);
   assert(files.length > 0);
   await terminal.run(`${strictly} --module esnext --moduleResolution bundler --noEmit`);
   await terminal.run(`${strictly} --module nodenext --moduleResolution nodenext`);
@@ -158,7 +165,7 @@ test("a market started with npx from the installed package runs every example of
   assert.deepEqual(await client.allItems({ limit: 3 }), await client.allItems());
 
   const ended = once(up.child, "close");
-  signalGroup(up.child, "SIGINT");
+  signalProcessGroup(up.child, "SIGINT");
   await ended;
   assert.match(up.said.stderr, /stopping[\s\S]*stopped/);
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), []);
@@ -212,7 +219,7 @@ fullTest(
 
 test("`bazaar demo` runs from the installed package", async () => {
   assert.match(
-    await terminal.run("npx --no-install bazaar demo --dialect pygmy", installWithinMs),
+    await terminal.run("npx --no-install bazaar demo --dialect pygmy", installTimeoutMs),
     /^PASSED: pygmy/m,
   );
 });
@@ -239,7 +246,7 @@ test("on a Node version that is too old, `bazaar` switches to the project's own 
     await terminal.run(`${bazaar} verify 'no such file' 2>&1 || test $? -eq 2`),
     /no file no such file/,
   );
-  const up = await terminal.start(`exec ${bazaar} up --port 0 --standalone`);
+  const up = await terminal.startMarket(`exec ${bazaar} up --port 0 --standalone`);
   // Send SIGTERM only to the launcher process, as a service manager would. The market must still stop cleanly.
   up.child.kill("SIGTERM");
   assert.deepEqual(await once(up.child, "close"), [0, null]);
@@ -250,7 +257,7 @@ if (isFullDepth) {
   test("scripts/build.ts works with an empty PATH", async () => {
     await terminal.run(
       `PATH=/nowhere '${process.execPath}' '${root}scripts/build.ts' "$PWD/other build"`,
-      installWithinMs,
+      installTimeoutMs,
     );
     assert(statSync(join(terminal.directory, "other build/client/package.json")).isFile());
   });
@@ -259,7 +266,7 @@ if (isFullDepth) {
     const words =
       "--market books --buyers 20 --hold-seconds 2 --orders 1 --frontends 1 --catalogs 0 --no-kill";
     assert.match(
-      await terminal.run(`npx --no-install bazaar rehearse ${words}`, installWithinMs),
+      await terminal.run(`npx --no-install bazaar rehearse ${words}`, installTimeoutMs),
       /: 5 sold\n[\s\S]*\nverified: /,
     );
   });
@@ -286,8 +293,11 @@ if (isFullDepth) {
     await terminal.run(`cd repository && git init -q && git add . && git ${author} commit -qm test`);
     const other = new Terminal("empty");
     t.after(() => other.close());
-    await other.run(`npm install ${quickly} 'git+file://${repository}'`, installWithinMs);
-    assert.equal(installed(other.directory).join("\n"), installed(terminal.directory).join("\n"));
+    await other.run(`npm install ${fastInstallFlags} 'git+file://${repository}'`, installTimeoutMs);
+    assert.equal(
+      listInstalledFiles(other.directory).join("\n"),
+      listInstalledFiles(terminal.directory).join("\n"),
+    );
     assert.match(await other.run("npx --no-install bazaar --version"), /^\d+\.\d+\.\d+\n$/);
 
     // Simulate an installation with `--ignore-scripts`, which leaves the package without `dist`.

@@ -13,9 +13,9 @@ import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-s
 import { operatorToken } from "../../src/processes/supervisor/control/running-market.ts";
 import {
   assertAccessible,
+  collectPageErrors,
   launchChromium,
-  withoutChromium as skip,
-  watchPage,
+  skipWithoutChromium as skip,
 } from "./browser.test-support.ts";
 import { isFullDepth, shareMarket } from "./market.test-support.ts";
 
@@ -28,7 +28,7 @@ const market = shareMarket({
 let browser: Browser | undefined;
 after(() => browser?.close());
 
-interface Opened {
+interface OpenedPage {
   readonly page: Page;
   /** The errors that have occurred in the page so far. */
   readonly wrong: readonly string[];
@@ -36,12 +36,12 @@ interface Opened {
   settled(): Promise<void>;
 }
 
-async function open(t: TestContext, address: string): Promise<Opened> {
+async function openPageAndWatch(t: TestContext, address: string): Promise<OpenedPage> {
   browser ??= await launchChromium();
   const page = await browser.newPage({ reducedMotion: "reduce" });
   t.after(() => page.close());
   const wrong: string[] = [];
-  watchPage(page, address, wrong);
+  collectPageErrors(page, address, wrong);
   const pending = new Set<unknown>();
   page.on("request", (request) => request.url().endsWith("/api/stream") || pending.add(request));
   page.on("requestfinished", (request) => pending.delete(request));
@@ -65,9 +65,9 @@ test("every screen of the console, and a saved recording, opens without a browse
   const { number } = dataOf(await call(`${market().url}/orders`, { body: { name: "FishCo", quantity: 2 } }));
   const address = await eventually(
     "the console's address",
-    () => /^console +(\S+)$/m.exec(market().said)?.[1],
+    () => /^console +(\S+)$/m.exec(market().supervisorOutput)?.[1],
   );
-  const { page, wrong, settled } = await open(t, address);
+  const { page, wrong, settled } = await openPageAndWatch(t, address);
   await page.getByRole("row", { name: /^order-1 leads/ }).waitFor();
   const show = async (title: string): Promise<void> => {
     await page.getByRole("navigation").getByRole("link", { name: title, exact: true }).click();
@@ -99,7 +99,7 @@ test("every screen of the console, and a saved recording, opens without a browse
   await download.saveAs(file);
   assert.deepEqual(wrong, []);
 
-  const saved = await open(t, pathToFileURL(file).href);
+  const saved = await openPageAndWatch(t, pathToFileURL(file).href);
   assert.deepEqual(saved.wrong, []);
   await saved.page.getByRole("slider", { name: "Time" }).fill("1");
   await saved.page.getByText(/^Event 1 of/).waitFor();
@@ -110,7 +110,7 @@ test("every page linked from the start page opens without an error, and fits the
   skip,
 }, async (t) => {
   const { url } = market();
-  const { page, wrong } = await open(t, url);
+  const { page, wrong } = await openPageAndWatch(t, url);
   await page.setViewportSize({ width: 360, height: 700 });
   const seen = new Set(["/", "/api"]);
   // A normal run opens only three pages of the manual: all share one layout, and html-pages.test.ts renders each of
@@ -136,7 +136,7 @@ test("the start page, the manual and its search, and the API reference pass acce
   skip,
 }, async (t) => {
   const { url } = market();
-  const { page, wrong } = await open(t, url);
+  const { page, wrong } = await openPageAndWatch(t, url);
   const check = async (path: string): Promise<void> => {
     await page.goto(url + path);
     await page.locator("h2").first().waitFor();
@@ -169,14 +169,14 @@ test("the start page, the manual and its search, and the API reference pass acce
 });
 
 /** Opens the API reference page, and asserts that it has a section and a link for each operation in openapi.json. */
-async function openReference(t: TestContext, base: string): Promise<Opened> {
+async function openApiReference(t: TestContext, base: string): Promise<OpenedPage> {
   const { paths } = JSON.parse((await call(`${base}/openapi.json`)).body) as {
     paths: Record<string, object>;
   };
   const operations = Object.entries(paths).flatMap(([path, methods]) =>
     Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
   );
-  const opened = await open(t, `${base}/openapi.html`);
+  const opened = await openPageAndWatch(t, `${base}/openapi.html`);
   const { page, wrong } = opened;
   await eventually("the reference", async () => wrong.length > 0 || (await page.locator("h3").count()) > 0);
   assert.deepEqual(wrong, []);
@@ -191,10 +191,11 @@ async function openReference(t: TestContext, base: string): Promise<Opened> {
 /**
  * Finds an operation's form in the API reference. It uses XPath, because `getByRole` is very slow on this long page.
  */
-const formOf = (page: Page, name: string): Locator => page.locator(`//h3[.="${name}"]/following::form[1]`);
+const operationForm = (page: Page, name: string): Locator =>
+  page.locator(`//h3[.="${name}"]/following::form[1]`);
 
 /** Submits a form of the API reference, asserts status 200, and returns the reply that the page shows. */
-async function send(form: Locator): Promise<string> {
+async function submitForm(form: Locator): Promise<string> {
   // Dispatch the event directly, because a real click scrolls and repaints the long page. proxies.test.ts tests a real
   // click.
   await form.getByRole("button", { name: "Send" }).dispatchEvent("click");
@@ -204,14 +205,14 @@ async function send(form: Locator): Promise<string> {
 }
 
 test("the API's reference lists every operation, and each of its examples succeeds", { skip }, async (t) => {
-  const { page, wrong } = await openReference(t, market().url);
+  const { page, wrong } = await openApiReference(t, market().url);
   // The example's webhook URL is an external one. Replace it, so that the test sends nothing to another machine.
-  await formOf(page, "POST /webhooks")
+  await operationForm(page, "POST /webhooks")
     .getByLabel("Body")
     .fill(JSON.stringify({ url: `${market().url}/livez` }));
   const names = await page.locator("h3").allTextContents();
   for (const name of names.filter((each) => / \/(access|keys|caller)/.test(each)))
-    await formOf(page, name)
+    await operationForm(page, name)
       .getByLabel("Authorization")
       .fill(present(operatorToken(market().data), "a token"));
   // The examples for sales and waiting lists use a made-up item, so that trying them cannot block a real one. Create
@@ -224,9 +225,9 @@ test("the API's reference lists every operation, and each of its examples succee
   );
   dataOf(await call(`${market().url}/stocks/FishCo`, { method: "PATCH", body: { requiresShipping: true } }));
   for (const name of names) {
-    const form = formOf(page, name);
+    const form = operationForm(page, name);
     if (name.startsWith("POST /orders/{number}") || name.includes("/to-ship/")) {
-      const placed = await send(formOf(page, "POST /orders"));
+      const placed = await submitForm(operationForm(page, "POST /orders"));
       const number = present(/"number": (\d+)/.exec(placed)?.[1], "a number");
       if (name.endsWith("/import"))
         await form.getByLabel("Body").fill(`order,tracking\n${number},DHL 0034\n`);
@@ -246,16 +247,16 @@ test("the API's reference lists every operation, and each of its examples succee
     if (collection !== undefined) {
       // Create a resource to get its id. For the waiting list, reuse the existing entry, because a customer can join
       // only once.
-      const made = await send(
-        formOf(page, `${collection === "/waiting-list" ? "GET" : "POST"} ${collection}`),
+      const made = await submitForm(
+        operationForm(page, `${collection === "/waiting-list" ? "GET" : "POST"} ${collection}`),
       );
       await form.getByLabel("id", { exact: true }).fill(present(/"id": "?(\w+)/.exec(made)?.[1], "an id"));
     }
-    await send(form);
+    await submitForm(form);
   }
-  const changes = formOf(page, "GET /changes");
+  const changes = operationForm(page, "GET /changes");
   await changes.getByLabel("format").fill("jsonl");
-  assert.match(await send(changes), /\n\{"position":.*\}\n\{"position":/);
+  assert.match(await submitForm(changes), /\n\{"position":.*\}\n\{"position":/);
   assert.deepEqual(wrong, []);
 });
 
@@ -264,8 +265,8 @@ test("on a market with a dialect, the API reference's forms still reach Bazaar's
 }, async (t) => {
   const { url } = await worldFor(t, { dialect: "flask" });
   for (const base of [url, `${url}/api`]) {
-    const { page, wrong } = await openReference(t, base);
-    assert.match(await send(formOf(page, "POST /orders")), /"status": "filled"/);
+    const { page, wrong } = await openApiReference(t, base);
+    assert.match(await submitForm(operationForm(page, "POST /orders")), /"status": "filled"/);
     assert.deepEqual(wrong, []);
   }
 });

@@ -11,10 +11,15 @@ import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import { openPlayground } from "../../lab/playground/engine/playground.test-support.ts";
 import { buildPlayground } from "../../scripts/playground/build.ts";
-import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
+import {
+  assertAccessible,
+  collectPageErrors,
+  launchChromium,
+  skipWithoutChromium,
+} from "./browser.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 
-test("the playground works offline from a single HTML file", { skip: withoutChromium }, async (t) => {
+test("the playground works offline from a single HTML file", { skip: skipWithoutChromium }, async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-playground-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const file = join(directory, "playground.html");
@@ -30,7 +35,7 @@ test("the playground works offline from a single HTML file", { skip: withoutChro
   // Fix `Math.random`, because the page uses it to pick the seed of each new simulation.
   await page.addInitScript("Math.random = () => 0.5");
   const wrong: string[] = [];
-  watchPage(page, address, wrong);
+  collectPageErrors(page, address, wrong);
   const press = (name: string): Promise<void> =>
     page.getByRole("button", { name, exact: true }).press("Enter");
   const texts = (selector: string): Promise<string[]> => page.locator(selector).allTextContents();

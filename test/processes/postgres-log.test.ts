@@ -33,7 +33,7 @@ test("a market with its log on PostgreSQL keeps every order when the primary die
   assert.equal(code, 0, stdout + stderr);
   assert.match(stdout, /verified: every order placed is there/);
   await market.untilHealthy();
-  assert.equal(await market.differences(), "");
+  assert.equal(await market.findReplicaDifferences(), "");
 
   const other = { orders: 1, catalogs: 0 };
   await assert.rejects(

@@ -9,18 +9,18 @@ import { join } from "node:path";
 import { after, type TestContext } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { Market } from "../../lab/harness/market.ts";
-import { bazaar, type CommandResult, entry, exitOf } from "../../lab/harness/processes.ts";
+import { bazaar, bazaarScriptPath, type CommandResult, waitForExit } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
-import { compactedThrough } from "../../src/storage/backup/lost-database.ts";
-import { caughtUp } from "./archive.test-support.ts";
+import { readLastCompactedIndex } from "../../src/storage/backup/lost-database.ts";
+import { waitUntilArchiveCaughtUp } from "./archive.test-support.ts";
 import { Ledger } from "./ledger.test-support.ts";
-import { cleanUp, succeed } from "./market.test-support.ts";
-import { shortLog } from "./recovery.test-support.ts";
+import { cleanUp, runSuccessfully } from "./market.test-support.ts";
+import { shortLogOptions } from "./recovery.test-support.ts";
 import { type RunningCommand, Terminal } from "./terminal.test-support.ts";
 
-export interface Shape {
+export interface MarketShape {
   readonly copies: 1 | 3;
   readonly isCompacted: boolean;
 }
@@ -31,21 +31,24 @@ const root = mkdtempSync(join(tmpdir(), "bazaar-printed-"));
 after(() => rmSync(root, { recursive: true, force: true }));
 
 /** Every test's market is copied to this same path, because the market's files contain its archive's absolute path. */
-const place = join(root, "shop");
-export const archive = join(place, "archive");
+const marketDirectory = join(root, "shop");
+export const archiveDirectory = join(marketDirectory, "archive");
 /**
  * Two backups of the prepared market. `early` predates log compaction. `recent`, like the archive, lacks only the last
  * order.
  */
-export const backups = { early: join(place, "early.backup"), recent: join(place, "recent.backup") };
+export const backupFiles = {
+  early: join(marketDirectory, "early.backup"),
+  recent: join(marketDirectory, "recent.backup"),
+};
 
 /** The orders of each prepared market, by the directory where the market is cached for later tests. */
 const preparedMarkets = new Map<string, Orders>();
 const readyPattern = /^ready in /m;
-const fish = { body: { name: "FishCo", quantity: 1 } };
+const oneUnitOrder = { body: { name: "FishCo", quantity: 1 } };
 
 /** Fetches all of a market's orders, newest first. */
-async function ordersOf(url: string): Promise<Orders> {
+async function fetchAllOrders(url: string): Promise<Orders> {
   let orders: Orders = [];
   for (let before = ""; orders.at(-1)?.number !== 0; before = `&before=${orders.at(-1)?.number}`) {
     const list = async (): Promise<Orders | undefined> =>
@@ -57,61 +60,61 @@ async function ordersOf(url: string): Promise<Orders> {
   return orders;
 }
 
-async function prepare({ copies, isCompacted }: Shape): Promise<Orders> {
+async function prepareMarket({ copies, isCompacted }: MarketShape): Promise<Orders> {
   const options = {
-    directory: place,
+    directory: marketDirectory,
     standalone: copies === 1,
     catalogs: 0,
-    logSegment: shortLog.logSegment,
+    logSegment: shortLogOptions.logSegment,
   };
   const market = await Market.start({
     ...options,
-    ...(isCompacted && shortLog),
-    words: ["--archive", archive],
+    ...(isCompacted && shortLogOptions),
+    words: ["--archive", archiveDirectory],
   });
   try {
     const ledger = new Ledger(market);
-    await ledger.place(40, { wide: true });
-    await caughtUp(market);
-    await succeed(market, "backup", backups.early);
+    await ledger.placeOrders(40, { wide: true });
+    await waitUntilArchiveCaughtUp(market);
+    await runSuccessfully(market, "backup", backupFiles.early);
     const replicas = await market.processes("order");
     for (const { name, lastIndex = 0 } of isCompacted ? replicas : [])
-      while ((await compactedThrough(market.replicaDirectory(name))) <= lastIndex)
-        await ledger.place(6, { wide: true });
-    await caughtUp(market);
-    await succeed(market, "backup", backups.recent);
+      while ((await readLastCompactedIndex(market.replicaDirectory(name))) <= lastIndex)
+        await ledger.placeOrders(6, { wide: true });
+    await waitUntilArchiveCaughtUp(market);
+    await runSuccessfully(market, "backup", backupFiles.recent);
     await market.stop();
     await market.up(options);
-    await ledger.place(1);
+    await ledger.placeOrders(1);
     await market.untilHealthy();
-    return await ordersOf(market.url);
+    return await fetchAllOrders(market.url);
   } finally {
     await market.close();
   }
 }
 
 export class Operator {
-  data = join(place, "data");
+  data = join(marketDirectory, "data");
   /** The acknowledged orders, newest first. */
   orders: Orders;
   /** The subcommands that the operator ran because an error message suggested them. */
-  readonly followed: string[] = [];
+  readonly followedSubcommands: string[] = [];
   readonly #terminal = new Terminal("empty");
-  #up: RunningCommand | undefined;
-  #ended: Promise<unknown> | undefined;
-  #hasEnded = true;
+  #upCommand: RunningCommand | undefined;
+  #upExited: Promise<unknown> | undefined;
+  #hasUpExited = true;
 
   private constructor(orders: Orders) {
     this.orders = orders;
   }
 
-  static async of(t: TestContext, shape: Shape): Promise<Operator> {
+  static async withPreparedMarket(t: TestContext, shape: MarketShape): Promise<Operator> {
     const saved = join(root, `${shape.copies}-${shape.isCompacted}`);
-    rmSync(place, { recursive: true, force: true });
-    if (preparedMarkets.has(saved)) cpSync(saved, place, { recursive: true });
+    rmSync(marketDirectory, { recursive: true, force: true });
+    if (preparedMarkets.has(saved)) cpSync(saved, marketDirectory, { recursive: true });
     else {
-      preparedMarkets.set(saved, await prepare(shape));
-      cpSync(place, saved, { recursive: true });
+      preparedMarkets.set(saved, await prepareMarket(shape));
+      cpSync(marketDirectory, saved, { recursive: true });
     }
     const operator = new Operator(present(preparedMarkets.get(saved), "orders"));
     cleanUp(t, () => operator.stop().finally(() => operator.#terminal.close()));
@@ -119,12 +122,12 @@ export class Operator {
   }
 
   /** The output of the most recent `bazaar up`. */
-  get said(): string {
-    return `${this.#up?.said.stdout}${this.#up?.said.stderr}`;
+  get upOutput(): string {
+    return `${this.#upCommand?.said.stdout}${this.#upCommand?.said.stderr}`;
   }
 
   get url(): string {
-    return present(/^ready in .*: (\S+)/m.exec(this.said)?.[1], `an address in: ${this.said}`);
+    return present(/^ready in .*: (\S+)/m.exec(this.upOutput)?.[1], `an address in: ${this.upOutput}`);
   }
 
   run(...words: readonly string[]): Promise<CommandResult> {
@@ -137,40 +140,40 @@ export class Operator {
   }
 
   async stop(): Promise<void> {
-    this.#up?.child.kill("SIGTERM");
-    await this.#ended;
+    this.#upCommand?.child.kill("SIGTERM");
+    await this.#upExited;
   }
 
   /** Waits until `up` has failed without a stack trace, and returns its output. */
-  async failure(): Promise<string> {
-    await eventually(`the end of up after: ${this.said}`, () => this.#hasEnded);
-    assert.ok(this.#up?.child.exitCode, this.said);
-    assert.doesNotMatch(this.said, /^ +at /m);
-    return this.said;
+  async waitForUpFailure(): Promise<string> {
+    await eventually(`the end of up after: ${this.upOutput}`, () => this.#hasUpExited);
+    assert.ok(this.#upCommand?.child.exitCode, this.upOutput);
+    assert.doesNotMatch(this.upOutput, /^ +at /m);
+    return this.upOutput;
   }
 
   /** Runs each `bazaar` command that a message suggests on an indented line, skipping duplicates. */
-  async follow(message: string): Promise<void> {
+  async runSuggestedCommands(message: string): Promise<void> {
     const lines = new Set(message.match(/(?<=^ {4})bazaar .*/gm));
     assert.notEqual(lines.size, 0, message);
     for (const line of lines) {
       const [, subcommand = ""] = line.split(" ");
-      this.followed.push(subcommand);
-      await (subcommand === "up" ? this.#start(line) : this.#terminal.run(inShell(line)));
-      if (subcommand === "down") await this.#ended;
+      this.followedSubcommands.push(subcommand);
+      await (subcommand === "up" ? this.#start(line) : this.#terminal.run(withBazaarShellFunction(line)));
+      if (subcommand === "down") await this.#upExited;
     }
   }
 
   /** Sends orders one by one, and returns how many were acknowledged. */
-  async buy(count = 1): Promise<number> {
+  async placeOrders(count = 1): Promise<number> {
     let bought = 0;
-    while (bought < count && (await call(`${this.url}/orders`, fish)).status === 200) bought++;
-    this.orders = await ordersOf(this.url);
+    while (bought < count && (await call(`${this.url}/orders`, oneUnitOrder)).status === 200) bought++;
+    this.orders = await fetchAllOrders(this.url);
     return bought;
   }
 
   /** Runs `bazaar status` until its output matches `words`, and returns that output. */
-  status(words: RegExp): Promise<string> {
+  waitForStatus(words: RegExp): Promise<string> {
     return eventually(
       `${words} in the status`,
       async () => words.exec((await this.run("status")).stdout)?.input,
@@ -179,19 +182,19 @@ export class Operator {
   }
 
   /** Asserts that the market has all acknowledged orders, accepts a new one, and passes `check --deep`. */
-  async assertWorks(): Promise<void> {
-    assert.equal(this.#hasEnded, false, this.said);
-    const found = await ordersOf(this.url);
+  async assertMarketIntact(): Promise<void> {
+    assert.equal(this.#hasUpExited, false, this.upOutput);
+    const found = await fetchAllOrders(this.url);
     assert.equal(found.length, this.orders.length);
     // Compare order by order, because a failed `deepEqual` of two long lists needs gigabytes to print the difference.
     for (const [i, order] of found.entries()) assert.deepEqual(order, this.orders[i]);
-    const order = { ...fish, key: `after-${this.followed.length}-${Date.now()}` };
+    const order = { ...oneUnitOrder, key: `after-${this.followedSubcommands.length}-${Date.now()}` };
     const answer = await eventually("a new order", async () => {
       const reply = await call(`${this.url}/orders`, order);
       return reply.status < 500 && reply;
     });
     assert.equal(dataOf(answer).number, this.orders.length);
-    this.orders = await ordersOf(this.url);
+    this.orders = await fetchAllOrders(this.url);
     const isWhole = async (): Promise<boolean> =>
       (await askStatus(this.data)).processes.every(
         ({ role, up, state, orders = 0 }) =>
@@ -204,16 +207,18 @@ export class Operator {
 
   async #start(line: string, until = readyPattern): Promise<void> {
     this.data = present(/--data (\S+)/.exec(line)?.[1], "a data directory");
-    this.#up = this.#terminal.type(
-      inShell(`${line} --port 0 --catalogs 0 --console off --log-segment ${shortLog.logSegment}`),
+    this.#upCommand = this.#terminal.spawnCommand(
+      withBazaarShellFunction(
+        `${line} --port 0 --catalogs 0 --console off --log-segment ${shortLogOptions.logSegment}`,
+      ),
     );
-    this.#hasEnded = false;
-    this.#ended = exitOf(this.#up.child).then(() => {
-      this.#hasEnded = true;
+    this.#hasUpExited = false;
+    this.#upExited = waitForExit(this.#upCommand.child).then(() => {
+      this.#hasUpExited = true;
     });
-    await eventually("the start", () => this.#hasEnded || until.test(this.said), 60_000);
+    await eventually("the start", () => this.#hasUpExited || until.test(this.upOutput), 60_000);
   }
 }
 
-const inShell = (line: string): string =>
-  `BACKUP='${backups.recent}'; bazaar() { exec '${process.execPath}' '${entry}' "$@"; }; ${line}`;
+const withBazaarShellFunction = (line: string): string =>
+  `BACKUP='${backupFiles.recent}'; bazaar() { exec '${process.execPath}' '${bazaarScriptPath}' "$@"; }; ${line}`;

@@ -21,18 +21,18 @@ import { join } from "node:path";
 import { test } from "node:test";
 import Database from "better-sqlite3";
 import { eventually } from "../../lab/harness/wait.ts";
-import { segmentsOf } from "../../lab/torture/log-damage.ts";
-import { cannotMount, ResizableDisk } from "../../lab/torture/resizable-disk.ts";
+import { readUsedSegments } from "../../lab/torture/log-damage.ts";
+import { ResizableDisk, whyCannotMount } from "../../lab/torture/resizable-disk.ts";
 import { present } from "../../src/lib/assert.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { hasEtcd, startEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { markFile, setStoreAside, storeFile } from "../../src/storage/sqlite/file/damage.ts";
 import { alterDatabase } from "./database-damage.test-support.ts";
 import { cleanUp, isFullDepth, temporaryDirectory } from "./market.test-support.ts";
-import { archive, backups, Operator } from "./printed-recovery.test-support.ts";
+import { archiveDirectory, backupFiles, Operator } from "./printed-recovery.test-support.ts";
 
 /** Overwrites the root page of a table or an index. */
-function spoilPage(replica: string, name: string): void {
+function corruptRootPage(replica: string, name: string): void {
   const file = storeFile(replica);
   const database = new Database(file);
   const page = database
@@ -44,7 +44,7 @@ function spoilPage(replica: string, name: string): void {
 }
 
 /** Corrupts a page of old orders in a running replica's database. Only `check --deep` will read that page again. */
-function spoilOldOrders(replica: string): void {
+function corruptOldOrdersPage(replica: string): void {
   const file = storeFile(replica);
   const database = new Database(file, { readonly: true });
   const offset = database
@@ -59,45 +59,45 @@ function spoilOldOrders(replica: string): void {
   closeSync(descriptor);
 }
 
-const damages = {
-  "a bad page": (replica) => spoilPage(replica, "items"),
+const damageKinds = {
+  "a bad page": (replica) => corruptRootPage(replica, "items"),
   "a missing database": (replica) => {
     for (const file of globSync(`${storeFile(replica)}*`)) rmSync(file);
   },
   "an altered row": (replica) =>
     alterDatabase(storeFile(replica), "UPDATE orders SET at = at - 1 WHERE number = 0"),
   "a damaged log": (replica) => {
-    const { path, bytes } = present(segmentsOf(replica)[0], "a segment");
+    const { path, bytes } = present(readUsedSegments(replica)[0], "a segment");
     writeFileSync(path, bytes.fill(0x5a, 100, 110));
   },
   "a missing log": (replica) => rmSync(join(replica, "log"), { recursive: true }),
   "a damaged last record": (replica) => {
-    const { path, bytes, end } = present(segmentsOf(replica).at(-1), "a segment");
+    const { path, bytes, end } = present(readUsedSegments(replica).at(-1), "a segment");
     writeFileSync(path, bytes.fill(0x5a, end - 8, end));
   },
 } satisfies Record<string, (replica: string) => void>;
 
-const archived = `--archive ${archive}`;
-const markets = {
-  "a standalone market": { copies: 1, flags: `--standalone ${archived}`, victims: [1] },
-  "the only replica": { copies: 1, flags: archived, victims: [1] },
-  "one of three replicas": { copies: 3, flags: archived, victims: [3] },
-  "all three replicas": { copies: 3, flags: archived, victims: [1, 2, 3] },
+const archiveFlag = `--archive ${archiveDirectory}`;
+const marketSetups = {
+  "a standalone market": { copies: 1, flags: `--standalone ${archiveFlag}`, victims: [1] },
+  "the only replica": { copies: 1, flags: archiveFlag, victims: [1] },
+  "one of three replicas": { copies: 3, flags: archiveFlag, victims: [3] },
+  "all three replicas": { copies: 3, flags: archiveFlag, victims: [1, 2, 3] },
 } as const;
 
 /**
  * A test case: the damage, the market, the state of its log, the subcommand whose output suggests the recovery, and the
  * suggested subcommands. Without the last two, the market must recover by itself.
  */
-type Row = readonly [
-  keyof typeof damages,
-  keyof typeof markets,
+type RecoveryCase = readonly [
+  keyof typeof damageKinds,
+  keyof typeof marketSetups,
   "compacted" | "whole",
   from?: "up" | "status" | "check",
   commands?: string,
 ];
 
-const rows: readonly Row[] = [
+const recoveryCases: readonly RecoveryCase[] = [
   ["a bad page", "a standalone market", "compacted", "up", "restore up"],
   ["a damaged last record", "a standalone market", "compacted"],
   ["a bad page", "a standalone market", "whole"],
@@ -125,134 +125,136 @@ const rows: readonly Row[] = [
   ["a damaged last record", "all three replicas", "compacted"],
 ];
 
-for (const [damage, market, log, from, commands = ""] of isFullDepth ? rows : rows.slice(0, 2)) {
+for (const [damage, market, log, from, commands = ""] of isFullDepth
+  ? recoveryCases
+  : recoveryCases.slice(0, 2)) {
   test(`${market} with ${damage} and a ${log} log recovers every order after the operator runs: ${commands || "no command"}`, async (t) => {
-    const { copies, flags, victims } = markets[market];
-    const operator = await Operator.of(t, { copies, isCompacted: log === "compacted" });
-    for (const id of victims) damages[damage](join(operator.data, `order-${id}`));
+    const { copies, flags, victims } = marketSetups[market];
+    const operator = await Operator.withPreparedMarket(t, { copies, isCompacted: log === "compacted" });
+    for (const id of victims) damageKinds[damage](join(operator.data, `order-${id}`));
     await operator.up(flags, from === "status" ? /^front-ends/m : undefined);
     if (from === "up") {
-      const failure = await operator.failure();
+      const failure = await operator.waitForUpFailure();
       if (market === "a standalone market")
         assert.match((await operator.run("status")).stderr, /up --data \S+ --standalone/);
-      await operator.follow(failure);
+      await operator.runSuggestedCommands(failure);
     }
-    if (from === "status") await operator.follow(await operator.status(/^ {4}bazaar/m));
-    if (from === "check") await operator.follow((await operator.run("check", "--deep")).stdout);
-    assert.equal(operator.followed.join(" "), commands);
-    await operator.assertWorks();
-    assert.doesNotMatch(operator.said, /created with/);
-    const warns = /the last acknowledged changes may be lost/.test(operator.said);
+    if (from === "status") await operator.runSuggestedCommands(await operator.waitForStatus(/^ {4}bazaar/m));
+    if (from === "check") await operator.runSuggestedCommands((await operator.run("check", "--deep")).stdout);
+    assert.equal(operator.followedSubcommands.join(" "), commands);
+    await operator.assertMarketIntact();
+    assert.doesNotMatch(operator.upOutput, /created with/);
+    const warns = /the last acknowledged changes may be lost/.test(operator.upOutput);
     assert.equal(warns, damage === "a damaged last record" && victims.length === copies);
   });
 }
 
-const single = { copies: 1, isCompacted: true } as const;
-const standalone = markets["a standalone market"].flags;
-const replicaOf = ({ data }: Operator): string => join(data, "order-1");
+const singleCompactedShape = { copies: 1, isCompacted: true } as const;
+const standaloneFlags = marketSetups["a standalone market"].flags;
+const firstReplicaDirectory = ({ data }: Operator): string => join(data, "order-1");
 
 fullTest(
   "`up --auto-restore` rebuilds a damaged database from the archive, and starts without further commands",
   async (t) => {
-    const operator = await Operator.of(t, single);
-    damages["a bad page"](replicaOf(operator));
-    await operator.up(`${standalone} --auto-restore`);
-    assert.match(operator.said, /orders\.sqlite is damaged.*\nRebuilding the database/);
-    await operator.assertWorks();
+    const operator = await Operator.withPreparedMarket(t, singleCompactedShape);
+    damageKinds["a bad page"](firstReplicaDirectory(operator));
+    await operator.up(`${standaloneFlags} --auto-restore`);
+    assert.match(operator.upOutput, /orders\.sqlite is damaged.*\nRebuilding the database/);
+    await operator.assertMarketIntact();
   },
 );
 
 fullTest(
   "a running market stops when it finds a corrupt database page, and `check` and `doctor` print the recovery commands",
   async (t) => {
-    const operator = await Operator.of(t, single);
-    await operator.up(standalone);
-    spoilOldOrders(replicaOf(operator));
+    const operator = await Operator.withPreparedMarket(t, singleCompactedShape);
+    await operator.up(standaloneFlags);
+    corruptOldOrdersPage(firstReplicaDirectory(operator));
     const checked = await operator.run("check", "--deep");
     assert.match(checked.stderr, /is damaged.*--keep-log/s, JSON.stringify(checked));
-    assert.match(await operator.failure(), /is damaged.*--keep-log/s);
-    await operator.follow((await operator.run("doctor")).stderr);
-    await operator.assertWorks();
+    assert.match(await operator.waitForUpFailure(), /is damaged.*--keep-log/s);
+    await operator.runSuggestedCommands((await operator.run("doctor")).stderr);
+    await operator.assertMarketIntact();
   },
 );
 
 fullTest("`check --deep` fails if a corrupt database page crashes one of three replicas", async (t) => {
-  const operator = await Operator.of(t, { copies: 3, isCompacted: true });
+  const operator = await Operator.withPreparedMarket(t, { copies: 3, isCompacted: true });
   await operator.up("");
-  await operator.assertWorks();
-  spoilOldOrders(replicaOf(operator));
+  await operator.assertMarketIntact();
+  corruptOldOrdersPage(firstReplicaDirectory(operator));
   const { code, stdout } = await operator.run("check", "--deep");
-  assert.equal(code, 4, stdout + operator.said);
+  assert.equal(code, 4, stdout + operator.upOutput);
   assert.match(stdout, /order-1 exited while it read its database/);
-  await operator.assertWorks();
+  await operator.assertMarketIntact();
 });
 
 fullTest(
   "when a damaged database prevents the archive's full copy, `doctor` reports the database rather than the archive",
   async (t) => {
-    const operator = await Operator.of(t, single);
-    damages["an altered row"](replicaOf(operator));
+    const operator = await Operator.withPreparedMarket(t, singleCompactedShape);
+    damageKinds["an altered row"](firstReplicaDirectory(operator));
     await operator.up(`--standalone --archive ${temporaryDirectory(t)}`);
-    await eventually("the full copy to fail", () => /database is damaged/.test(operator.said), 60_000);
+    await eventually("the full copy to fail", () => /database is damaged/.test(operator.upOutput), 60_000);
     const { stdout } = await operator.run("doctor");
     assert.match(stdout, /processes: No database can be copied\n.*nothing can be restored.*\n.*check --deep/);
     const { stderr } = await operator.run("archive", "copy");
     assert.match(stderr, /gets no full copy: .*database is damaged/);
-    assert.doesNotMatch(stdout + operator.said, /is not written|lacks the last/);
+    assert.doesNotMatch(stdout + operator.upOutput, /is not written|lacks the last/);
   },
 );
 
 fullTest(
   "without an archive, the suggested commands repair a damaged index from the table's rows, and a lost database from a backup",
   async (t) => {
-    const operator = await Operator.of(t, single);
-    spoilPage(replicaOf(operator), "order_runs");
+    const operator = await Operator.withPreparedMarket(t, singleCompactedShape);
+    corruptRootPage(firstReplicaDirectory(operator), "order_runs");
     await operator.up("--standalone");
-    await operator.follow(await operator.failure());
-    await operator.assertWorks();
+    await operator.runSuggestedCommands(await operator.waitForUpFailure());
+    await operator.assertMarketIntact();
     await operator.stop();
-    damages["a missing database"](replicaOf(operator));
+    damageKinds["a missing database"](firstReplicaDirectory(operator));
     await operator.up("--standalone");
-    await operator.follow(await operator.failure());
-    await operator.assertWorks();
-    assert.equal(operator.followed.join(" "), "backup restore up restore up");
+    await operator.runSuggestedCommands(await operator.waitForUpFailure());
+    await operator.assertMarketIntact();
+    assert.equal(operator.followedSubcommands.join(" "), "backup restore up restore up");
   },
 );
 
 fullTest(
   "if the only replica's directory is deleted, the suggested commands restore the market from a backup",
   async (t) => {
-    const operator = await Operator.of(t, single);
-    rmSync(replicaOf(operator), { recursive: true });
+    const operator = await Operator.withPreparedMarket(t, singleCompactedShape);
+    rmSync(firstReplicaDirectory(operator), { recursive: true });
     await operator.up("--standalone");
-    await operator.follow(await operator.failure());
+    await operator.runSuggestedCommands(await operator.waitForUpFailure());
     operator.orders = operator.orders.slice(1);
-    await operator.assertWorks();
+    await operator.assertMarketIntact();
   },
 );
 
 fullTest(
   "a restored market that loses its database can rebuild it from the backup it was restored from, but not from an older one",
   async (t) => {
-    const operator = await Operator.of(t, single);
+    const operator = await Operator.withPreparedMarket(t, singleCompactedShape);
     operator.data = join(temporaryDirectory(t), "data");
-    await operator.run("restore", backups.recent);
+    await operator.run("restore", backupFiles.recent);
     await operator.up("--standalone");
-    assert.ok(await operator.buy());
+    assert.ok(await operator.placeOrders());
     await operator.stop();
-    damages["a missing database"](replicaOf(operator));
-    for (const source of [archive, backups.early])
+    damageKinds["a missing database"](firstReplicaDirectory(operator));
+    for (const source of [archiveDirectory, backupFiles.early])
       assert.match((await operator.run("restore", source, "--keep-log")).stderr, /has no copy of the market/);
     await operator.up("--standalone");
-    await operator.follow(await operator.failure());
-    await operator.assertWorks();
+    await operator.runSuggestedCommands(await operator.waitForUpFailure());
+    await operator.assertMarketIntact();
   },
 );
 
 fullTest(
   "`restore --keep-log` is refused and changes nothing if the existing log does not continue the backup's history",
   async (t) => {
-    const operator = await Operator.of(t, single);
+    const operator = await Operator.withPreparedMarket(t, singleCompactedShape);
     const [snapshot, ofFork] = [
       join(temporaryDirectory(t), "data"),
       join(temporaryDirectory(t), "fork.backup"),
@@ -261,26 +263,26 @@ fullTest(
       const { code, stderr } = await operator.run("restore", ...words, "--keep-log");
       assert.match(stderr, why);
       assert.notEqual(code, 0);
-      assert.deepEqual(globSync("{*.set-aside-*,*.tmp}", { cwd: replicaOf(operator) }), []);
+      assert.deepEqual(globSync("{*.set-aside-*,*.tmp}", { cwd: firstReplicaDirectory(operator) }), []);
     };
-    await refuses(/the log begins only at entry/, backups.early);
-    await refuses(/begins after entry/, join(replicaOf(operator), "log"));
-    await refuses(/cannot be combined with/, archive, "--until", "2020-01-01");
+    await refuses(/the log begins only at entry/, backupFiles.early);
+    await refuses(/begins after entry/, join(firstReplicaDirectory(operator), "log"));
+    await refuses(/cannot be combined with/, archiveDirectory, "--until", "2020-01-01");
     cpSync(operator.data, snapshot, { recursive: true });
-    await operator.up(standalone);
-    await operator.buy();
+    await operator.up(standaloneFlags);
+    await operator.placeOrders();
     await operator.run("backup", ofFork);
-    await refuses(/is in use/, archive);
+    await refuses(/is in use/, archiveDirectory);
     await operator.stop();
     operator.data = snapshot;
     await refuses(/the log ends at entry \d+ already/, ofFork);
     await operator.up("--standalone");
-    await operator.buy(100);
+    await operator.placeOrders(100);
     await operator.stop();
     await refuses(/another history/, ofFork);
-    await refuses(/has entries that the log lacks/, archive);
-    damages["a damaged log"](replicaOf(operator));
-    await refuses(/is lost or damaged, so it cannot be kept/, backups.recent);
+    await refuses(/has entries that the log lacks/, archiveDirectory);
+    damageKinds["a damaged log"](firstReplicaDirectory(operator));
+    await refuses(/is lost or damaged, so it cannot be kept/, backupFiles.recent);
   },
 );
 
@@ -289,24 +291,27 @@ fullTest(
   async (t) => {
     if (!hasEtcd) return t.skip("etcd is not installed");
     const url = (await startEtcd(t, 1)).url();
-    const operator = await Operator.of(t, single);
+    const operator = await Operator.withPreparedMarket(t, singleCompactedShape);
     operator.data = join(temporaryDirectory(t), "data");
-    await operator.run("restore", backups.recent, "--log", url);
+    await operator.run("restore", backupFiles.recent, "--log", url);
     await operator.up(`--log ${url}`);
-    assert.ok(await operator.buy());
+    assert.ok(await operator.placeOrders());
     await operator.stop();
-    damages["a bad page"](replicaOf(operator));
+    damageKinds["a bad page"](firstReplicaDirectory(operator));
     await operator.up(`--log ${url}`, /^front-ends/m);
-    await operator.status(/--keep-log/);
+    await operator.waitForStatus(/--keep-log/);
     await operator.stop();
-    assert.match((await operator.run("restore", backups.recent, "--keep-log")).stderr, /Give the same --log/);
-    await operator.run("restore", backups.recent, "--keep-log", "--log", url);
+    assert.match(
+      (await operator.run("restore", backupFiles.recent, "--keep-log")).stderr,
+      /Give the same --log/,
+    );
+    await operator.run("restore", backupFiles.recent, "--keep-log", "--log", url);
     await operator.up(`--log ${url}`);
-    await operator.assertWorks();
+    await operator.assertMarketIntact();
   },
 );
 
-const interruptions: Record<string, (replica: string) => unknown> = {
+const interruptedRebuildStates: Record<string, (replica: string) => unknown> = {
   "it marked the old database": (replica) => writeFileSync(markFile(replica), "replaced"),
   "it renamed the old database, but not SQLite's log": (replica) => {
     renameSync(storeFile(replica), `${storeFile(replica)}.set-aside-1`);
@@ -315,17 +320,17 @@ const interruptions: Record<string, (replica: string) => unknown> = {
   "it set the old database aside": setStoreAside,
 };
 
-for (const [step, leave] of Object.entries(interruptions)) {
+for (const [step, leave] of Object.entries(interruptedRebuildStates)) {
   fullTest(
     `\`up --auto-restore\` completes a database rebuild that was interrupted after ${step}`,
     async (t) => {
-      const operator = await Operator.of(t, single);
-      const scratch = join(replicaOf(operator), "rebuild.tmp");
+      const operator = await Operator.withPreparedMarket(t, singleCompactedShape);
+      const scratch = join(firstReplicaDirectory(operator), "rebuild.tmp");
       mkdirSync(scratch);
-      cpSync(storeFile(replicaOf(operator)), storeFile(scratch));
-      leave(replicaOf(operator));
-      await operator.up(`${standalone} --auto-restore`);
-      await operator.assertWorks();
+      cpSync(storeFile(firstReplicaDirectory(operator)), storeFile(scratch));
+      leave(firstReplicaDirectory(operator));
+      await operator.up(`${standaloneFlags} --auto-restore`);
+      await operator.assertMarketIntact();
       assert.equal(existsSync(scratch), false);
     },
   );
@@ -333,30 +338,30 @@ for (const [step, leave] of Object.entries(interruptions)) {
 
 for (const copies of isFullDepth ? ([1, 3] as const) : []) {
   test(`when the disk of a market with ${copies === 1 ? "one copy" : "three copies"} is full, \`backup\` still saves every order, and \`up\` explains what to do`, {
-    skip: cannotMount,
+    skip: whyCannotMount,
   }, async (t) => {
     const disk = new ResizableDisk(64);
     cleanUp(t, disk.unmount);
     const elsewhere = temporaryDirectory(t);
-    const operator = await Operator.of(t, { copies, isCompacted: true });
+    const operator = await Operator.withPreparedMarket(t, { copies, isCompacted: true });
     const flags = copies === 1 ? "--standalone" : "";
     cpSync(operator.data, join(disk.path, "data"), { recursive: true });
     operator.data = join(disk.path, "data");
     await operator.up(flags);
-    assert.ok(await operator.buy());
+    assert.ok(await operator.placeOrders());
     disk.fill(0);
     // The log has preallocated space, so it still accepts some orders that the database can no longer store.
-    await operator.buy(20);
+    await operator.placeOrders(20);
     const count = new RegExp(`: ${operator.orders.length} orders`);
     assert.match((await operator.run("backup", join(elsewhere, "running.backup"))).stderr, count);
     await operator.stop();
     disk.fill(0);
     await operator.up(flags);
-    assert.match(await operator.failure(), /The disk is full.*`bazaar backup FILE`/s);
+    assert.match(await operator.waitForUpFailure(), /The disk is full.*`bazaar backup FILE`/s);
     assert.match((await operator.run("backup", join(elsewhere, "stopped.backup"))).stderr, count);
     operator.data = join(elsewhere, "data");
     await operator.run("restore", join(elsewhere, "stopped.backup"));
     await operator.up(flags);
-    await operator.assertWorks();
+    await operator.assertMarketIntact();
   });
 }

@@ -8,26 +8,26 @@ import type { Market } from "../../lab/harness/market.ts";
 import { hotItems } from "../../lab/torture/test-market.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { Findings } from "../proof/findings.ts";
-import { type LoadScenario, proveUnderLoad, scenarioMarket } from "../proof/load-scenarios.ts";
+import { type LoadScenario, proveUnderLoad, scenarioMarketOptions } from "../proof/load-scenarios.ts";
 import { proveMajorityLost } from "../proof/majority-lost.ts";
 import { proveOneKey } from "../proof/one-key.ts";
 import { isFullDepth, shareMarket } from "./market.test-support.ts";
-import { killLeader, Visitor } from "./visitor.test-support.ts";
+import { killLeaderAndAwaitOrders, ShopCommand } from "./visitor.test-support.ts";
 
-const theMarket = shareMarket(scenarioMarket);
+const sharedMarket = shareMarket(scenarioMarketOptions);
 
 /**
  * Runs a check, and asserts that it found no violation. Latency is not checked here, because other tests share the CPU.
  */
-async function prove(proof: (market: Market, findings: Findings) => Promise<void>): Promise<void> {
+async function runProof(proof: (market: Market, findings: Findings) => Promise<void>): Promise<void> {
   const findings = new Findings("");
-  await proof(theMarket(), findings);
+  await proof(sharedMarket(), findings);
   assert.deepEqual(findings.faults, []);
-  assert.deepEqual(await theMarket().unexpectedEnds(), []);
+  assert.deepEqual(await sharedMarket().findUnexpectedExits(), []);
 }
 
 const directReaders = { items: hotItems, readersPerReplica: 2, askEveryMs: isFullDepth ? 40 : 200 };
-const paced = {
+const baseLoad = {
   writers: 4,
   readers: 2,
   crossReaders: 1,
@@ -38,8 +38,8 @@ const paced = {
 };
 
 /** A scenario that injects each of these faults once, so that a normal run needs only one recorded history. */
-const together: LoadScenario = {
-  ...paced,
+const allFaultsScenario: LoadScenario = {
+  ...baseLoad,
   ports: "all",
   orders: isFullDepth ? 500 : 200,
   falsifies: true,
@@ -56,13 +56,13 @@ const together: LoadScenario = {
 
 const scenarios: Readonly<Record<string, LoadScenario>> = isFullDepth
   ? {
-      "without faults": { ...paced, writers: 16, pipelinedEveryMs: 0, orders: 2_000, falsifies: true },
+      "without faults": { ...baseLoad, writers: 16, pipelinedEveryMs: 0, orders: 2_000, falsifies: true },
       "while processes are killed": {
-        ...paced,
+        ...baseLoad,
         faults: { "killed leader": 4, "killed follower": 1, "killed front-end": 1, "killed market": 1 },
       },
       "while processes are paused": {
-        ...paced,
+        ...baseLoad,
         faults: {
           "deposed leader": 2,
           "paused front-end": 2,
@@ -70,32 +70,38 @@ const scenarios: Readonly<Record<string, LoadScenario>> = isFullDepth
           "paused catalog": 1,
         },
       },
-      "while leadership is transferred": { ...paced, faults: { "killed leader": 1 }, awaitsTransfers: true },
+      "while leadership is transferred": {
+        ...baseLoad,
+        faults: { "killed leader": 1 },
+        awaitsTransfers: true,
+      },
       "at the public port, while catalogs and front-ends die": {
-        ...paced,
+        ...baseLoad,
         ports: "public",
         faults: { "killed catalog": 2, "killed front-end": 2, "market without catalogs": 2 },
       },
-      "while everything happens": together,
+      "while everything happens": allFaultsScenario,
     }
-  : { "while processes are killed and paused": together };
+  : { "while processes are killed and paused": allFaultsScenario };
 
 for (const [name, scenario] of Object.entries(scenarios)) {
   test(`clients see no error, no stale read and no lost order, ${name}`, async () => {
-    await prove((market, findings) => proveUnderLoad(market, scenario, findings));
+    await runProof((market, findings) => proveUnderLoad(market, scenario, findings));
   });
 }
 
 test("`bazaar shop` succeeds in every mode although leaders are killed", async (t) => {
-  const market = theMarket();
+  const market = sharedMarket();
   const modes = ["session", "mixed", "search", "lookup", "order", "query"];
   // Rate-limit the shoppers, so that they do not place so many orders that the final verification takes too long.
   const visitors = modes.map(
-    (mode) => new Visitor(t, market, "--mode", mode, "--rate", isFullDepth ? "40" : "20"),
+    (mode) => new ShopCommand(t, market, "--mode", mode, "--rate", isFullDepth ? "40" : "20"),
   );
   await Promise.all(visitors.map((one) => one.untilShopping()));
-  for (let kills = isFullDepth ? 3 : 1; kills > 0; kills--) await killLeader(market, 50);
-  for (const { ordersVerified, ordersPlaced } of await Promise.all(visitors.map((one) => one.leave()))) {
+  for (let kills = isFullDepth ? 3 : 1; kills > 0; kills--) await killLeaderAndAwaitOrders(market, 50);
+  for (const { ordersVerified, ordersPlaced } of await Promise.all(
+    visitors.map((one) => one.stopAndVerify()),
+  )) {
     assert(ordersVerified >= ordersPlaced);
   }
 });
@@ -105,7 +111,7 @@ test("`bazaar shop` succeeds in every mode although leaders are killed", async (
 fullTest(
   "retries with one idempotency key across a leader crash and a restart give one order and one answer",
   async () => {
-    await prove((market, findings) => proveOneKey(market, { copies: 50, rounds: 2 }, findings));
+    await runProof((market, findings) => proveOneKey(market, { copies: 50, rounds: 2 }, findings));
   },
 );
 
@@ -113,6 +119,6 @@ fullTest(
 fullTest(
   "without a majority, orders are refused or have an unknown outcome, which a retry with the same key resolves",
   async () => {
-    await prove((market, findings) => proveMajorityLost(market, { orders: 20 }, findings));
+    await runProof((market, findings) => proveMajorityLost(market, { orders: 20 }, findings));
   },
 );

@@ -13,25 +13,25 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { httpLimits } from "../../src/api/http/request/limits.ts";
 import { importLimits } from "../../src/api/routes/imports/limits.ts";
-import { pageOf, stockOf } from "../../src/api/routes/live/page.test-support.ts";
+import { readEventStream, stockEvent } from "../../src/api/routes/live/page.test-support.ts";
 import { makeCertificate, skipWithoutOpenssl } from "../../src/lib/certificate.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { portOf } from "../../src/lib/net/server-socket.ts";
-import { launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
-import { callSecurely, type SecureAnswer, type SecureRequest, shopName } from "./https.test-support.ts";
+import { collectPageErrors, launchChromium, skipWithoutChromium } from "./browser.test-support.ts";
+import { callOverHttps, type SecureAnswer, type SecureRequest, shopHostname } from "./https.test-support.ts";
 import { cleanUp, isFullDepth, shareMarket } from "./market.test-support.ts";
 import { type ProxyName, skipWithoutProxy, startProxy } from "./proxy.test-support.ts";
 
-const token = "sesame";
+const operatorToken = "sesame";
 const market = shareMarket({
-  ...{ standalone: true, environment: { BAZAAR_TOKEN: token } },
+  ...{ standalone: true, environment: { BAZAAR_TOKEN: operatorToken } },
   words: ["--access", "shop", "--trust-proxy", "127.0.0.1"],
 });
 
 const idleSeconds = 2;
 
 /** Returns the proxy's configuration from deploy/, with the test's ports, certificate and idle timeout. */
-function siteOf(
+function adaptProxyConfig(
   name: ProxyName,
   port: number,
   upstream: number,
@@ -58,7 +58,7 @@ function siteOf(
 }
 
 /** Starts a TCP relay in front of the market, which counts the connections that the proxy opens. */
-async function countingRelay(t: TestContext): Promise<{ port: number; accepted: number; open: number }> {
+async function startCountingRelay(t: TestContext): Promise<{ port: number; accepted: number; open: number }> {
   const server = createServer({ noDelay: true }, (socket) => {
     relay.accepted++;
     relay.open++;
@@ -75,29 +75,35 @@ async function countingRelay(t: TestContext): Promise<{ port: number; accepted: 
   return relay;
 }
 
-function parsed({ status, body }: SecureAnswer) {
+function parseOkReply({ status, body }: SecureAnswer) {
   assert.equal(status, 200, body.slice(0, 500));
   return JSON.parse(body);
 }
 
-async function limitAddresses(requestsPerAddress: number): Promise<void> {
-  dataOf(await call(`${market().url}/access`, { method: "PATCH", body: { requestsPerAddress }, token }));
+async function setRateLimitPerAddress(requestsPerAddress: number): Promise<void> {
+  dataOf(
+    await call(`${market().url}/access`, {
+      method: "PATCH",
+      body: { requestsPerAddress },
+      token: operatorToken,
+    }),
+  );
 }
 
 for (const name of ["nginx", "caddy"] as const) {
   test(`the market works behind ${name} with the configuration in deploy/`, {
     skip: skipWithoutProxy(name) || skipWithoutOpenssl,
   }, async (t) => {
-    const files = makeCertificate(t, shopName);
-    const [port, relay] = [await choosePort(), await countingRelay(t)];
-    await startProxy(t, name, port, siteOf(name, port, relay.port, files));
+    const files = makeCertificate(t, shopHostname);
+    const [port, relay] = [await choosePort(), await startCountingRelay(t)];
+    await startProxy(t, name, port, adaptProxyConfig(name, port, relay.port, files));
     const origin = `https://127.0.0.1:${port}`;
     const ca = readFileSync(files.cert);
     const asStranger = (path: string, request: SecureRequest = {}) =>
-      callSecurely(`${origin}/bazaar${path}`, { ca, ...request });
+      callOverHttps(`${origin}/bazaar${path}`, { ca, ...request });
     const asShop = (path: string, body?: string, headers: object = { "content-type": "application/json" }) =>
       asStranger(path, {
-        headers: { authorization: `Bearer ${token}`, ...headers },
+        headers: { authorization: `Bearer ${operatorToken}`, ...headers },
         ...(body !== undefined && { body }),
       });
     const order = JSON.stringify({ name: "FishCo", quantity: 1 });
@@ -106,7 +112,7 @@ for (const name of ["nginx", "caddy"] as const) {
     await t.test(
       "the proxy reuses its connections to the market, and closes idle ones before the market does",
       async () => {
-        for (let i = 0; i < 10; i++) parsed(await asShop("/orders", order));
+        for (let i = 0; i < 10; i++) parseOkReply(await asShop("/orders", order));
         assert.ok(relay.accepted < 5, `${relay.accepted} connections`);
         await eventually("the proxy to close it", () => relay.open === 0, httpLimits.keepAliveMs / 3);
       },
@@ -116,14 +122,14 @@ for (const name of ["nginx", "caddy"] as const) {
       "behind the proxy's path prefix, encoded item names and the Host header arrive unchanged, and anonymous callers can only read items",
       async () => {
         const item = `${name} 1/2%?`;
-        parsed(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 1 })));
+        parseOkReply(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 1 })));
         for (const base of ["/stocks", "/api/-/items"])
-          assert.equal(parsed(await asStranger(`${base}/${encodeURIComponent(item)}`)).data.name, item);
+          assert.equal(parseOkReply(await asStranger(`${base}/${encodeURIComponent(item)}`)).data.name, item);
         assert.equal((await asStranger("/orders", { body: order })).status, 401);
         assert.equal((await asStranger("/cluster")).status, 401);
         // This tests the Host header: the market accepts a POST without a Content-Type only if its Origin matches Host.
-        const { number } = parsed(await asShop("/orders", order)).data;
-        parsed(await asShop(`/orders/${number}/cancel`, "", { origin }));
+        const { number } = parseOkReply(await asShop("/orders", order)).data;
+        parseOkReply(await asShop(`/orders/${number}/cancel`, "", { origin }));
       },
     );
 
@@ -134,7 +140,7 @@ for (const name of ["nginx", "caddy"] as const) {
           { length: isFullDepth ? 5_000 : 2_000 },
           (_, i) => `${name}-${i},1.50,3,${"x".repeat(1_000)}\n`,
         );
-        parsed(await asShop("/stocks/import", `name,price,quantity,ignored\n${rows.join("")}`, csv));
+        parseOkReply(await asShop("/stocks/import", `name,price,quantity,ignored\n${rows.join("")}`, csv));
         const { headers, body } = await asShop("/stocks?format=csv");
         assert.equal(headers["transfer-encoding"], "chunked");
         assert.equal(body.match(new RegExp(`${name}-\\d+,`, "g"))?.length, rows.length);
@@ -148,11 +154,12 @@ for (const name of ["nginx", "caddy"] as const) {
       async () => {
         const after = (await asShop("/orders", order)).headers["bazaar-position"];
         const waiting = asShop(`/changes?after=${after}&wait=30`);
-        assert.deepEqual(parsed(await asShop(`/changes?after=${after}&wait=1`)).data, []);
-        parsed(await asShop("/orders", order));
-        const { data, next } = parsed(await waiting);
+        assert.deepEqual(parseOkReply(await asShop(`/changes?after=${after}&wait=1`)).data, []);
+        parseOkReply(await asShop("/orders", order));
+        const { data, next } = parseOkReply(await waiting);
         assert.equal(data[0].kind, "order-placed");
-        if (isFullDepth) assert.deepEqual(parsed(await asShop(`/changes?after=${next}&wait=30`)).data, []);
+        if (isFullDepth)
+          assert.deepEqual(parseOkReply(await asShop(`/changes?after=${next}&wait=30`)).data, []);
       },
     );
 
@@ -160,11 +167,13 @@ for (const name of ["nginx", "caddy"] as const) {
       "the proxy forwards live stock events without buffering, and closes the stream when the client disconnects",
       async () => {
         const item = `live-${name}`;
-        parsed(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 2 })));
-        const page = await pageOf(get(`${origin}/bazaar/live?name=${item}`, { ca, servername: shopName }));
-        assert.deepEqual(await page.next(), stockOf(item, 2));
-        parsed(await asShop("/orders", JSON.stringify({ name: item, quantity: 1 })));
-        assert.deepEqual(await page.next(), stockOf(item, 1));
+        parseOkReply(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 2 })));
+        const page = await readEventStream(
+          get(`${origin}/bazaar/live?name=${item}`, { ca, servername: shopHostname }),
+        );
+        assert.deepEqual(await page.next(), stockEvent(item, 2));
+        parseOkReply(await asShop("/orders", JSON.stringify({ name: item, quantity: 1 })));
+        assert.deepEqual(await page.next(), stockEvent(item, 1));
         page.close();
         await eventually("the stream to close", async () =>
           /^bazaar_live_pages\{.*\} 0$/m.test((await asShop("/metrics")).body),
@@ -174,13 +183,13 @@ for (const name of ["nginx", "caddy"] as const) {
 
     await t.test(
       "the API reference sends its example requests under the proxy's path prefix",
-      { skip: withoutChromium },
+      { skip: skipWithoutChromium },
       async (t) => {
         const browser = await launchChromium();
         t.after(() => browser.close());
         const page = await browser.newPage({ ignoreHTTPSErrors: true });
         const wrong: string[] = [];
-        watchPage(page, origin, wrong);
+        collectPageErrors(page, origin, wrong);
         for (const base of isFullDepth ? ["", "/api", "/api/-"] : [name === "nginx" ? "/api/-" : ""]) {
           await page.goto(`${origin}/bazaar${base}/openapi.html`);
           // Use XPath, because `getByRole` is very slow on this long page.
@@ -200,9 +209,9 @@ for (const name of ["nginx", "caddy"] as const) {
 
     await t.test(
       "through the proxy's HTTP/2, a browser with more than six live stock streams can still send requests",
-      { skip: withoutChromium },
+      { skip: skipWithoutChromium },
       async (t) => {
-        const { number } = parsed(await asShop("/orders", order)).data;
+        const { number } = parseOkReply(await asShop("/orders", order)).data;
         const browser = await launchChromium();
         t.after(() => browser.close());
         const page = await browser.newPage({ ignoreHTTPSErrors: true, bypassCSP: true });
@@ -212,7 +221,7 @@ for (const name of ["nginx", "caddy"] as const) {
         await eventually("an event in each stream", async () => (await page.evaluate("live.size")) === 8);
         // The market compares this request's Origin with Host, so the proxy must derive Host from HTTP/2's
         // `:authority`.
-        const cancel = `fetch("orders/${number}/cancel", { method: "POST", headers: { authorization: "Bearer ${token}" } })`;
+        const cancel = `fetch("orders/${number}/cancel", { method: "POST", headers: { authorization: "Bearer ${operatorToken}" } })`;
         assert.equal(await page.evaluate(`${cancel}.then(({ status }) => status)`), 200);
       },
     );
@@ -220,8 +229,8 @@ for (const name of ["nginx", "caddy"] as const) {
     await t.test(
       "behind the proxy, rate limits apply per real client address, and a forged X-Forwarded-For has no effect",
       async (t) => {
-        await limitAddresses(1);
-        t.after(() => limitAddresses(100));
+        await setRateLimitPerAddress(1);
+        t.after(() => setRateLimitPerAddress(100));
         const statuses = async (from: (i: number) => string, forged: (i: number) => string) => {
           const requests = Array.from({ length: 20 }, (_, i) =>
             asStranger("/stocks/FishCo", {

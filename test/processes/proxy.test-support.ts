@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { exitOf, hasExited, outputOf } from "../../lab/harness/processes.ts";
+import { collectOutput, hasExited, waitForExit } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { findProgram } from "../../scripts/debian-tools.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -14,7 +14,7 @@ import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
 
 export type ProxyName = "nginx" | "caddy";
 
-const nginxTemporaries = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
+const nginxTempPathDirectives = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
   (use) => `${use}_temp_path ${use};`,
 );
 
@@ -22,11 +22,11 @@ const nginxTemporaries = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].ma
  * Each proxy's arguments, and a function that wraps a site's configuration in the global one. Caddy's admin port and
  * automatic certificates are disabled.
  */
-const proxies = {
+const proxyLaunchers = {
   nginx: {
     words: ["-p", ".", "-c", "config", "-e", "stderr"],
     config: (site: string) =>
-      `daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off; ${nginxTemporaries.join(" ")}\n${site}\n}`,
+      `daemon off; master_process off; pid nginx.pid; events {}\nhttp { access_log off; ${nginxTempPathDirectives.join(" ")}\n${site}\n}`,
   },
   caddy: {
     words: ["run", "--adapter", "caddyfile", "--config", "config"],
@@ -41,10 +41,10 @@ export const skipWithoutProxy = (name: ProxyName): string | false =>
 /** Starts the proxy with the configuration `site`, which must listen on 127.0.0.1:`port`. Resolves once it does. */
 export async function startProxy(t: TestContext, name: ProxyName, port: number, site: string): Promise<void> {
   const cwd = temporaryDirectory(t);
-  const { words, config } = proxies[name];
+  const { words, config } = proxyLaunchers[name];
   writeFileSync(join(cwd, "config"), config(site));
   const child = spawn(present(findProgram(name), name), words, { cwd, env: { HOME: cwd } });
-  const [said, ended] = [outputOf(child), exitOf(child)];
+  const [said, ended] = [collectOutput(child), waitForExit(child)];
   cleanUp(t, () => child.kill() && ended);
   await eventually(`${name} to listen`, async () => {
     assert.ok(!hasExited(child), said.stderr);

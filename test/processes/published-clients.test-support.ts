@@ -40,46 +40,46 @@ async function requestAndCloseEarly(url: string, ask: string, sent?: object): Pr
 }
 
 /** Sends a request, asserts status 200, and returns the parsed JSON body. */
-async function read(url: string, ask: string, sent?: object): Promise<Record<string, unknown>> {
+async function requestJson(url: string, ask: string, sent?: object): Promise<Record<string, unknown>> {
   const { status, body } = await requestAndCloseEarly(url, ask, sent);
   assert.equal(status, 200, `${ask}: ${body}`);
   return JSON.parse(body);
 }
 
-async function toystore(url: string): Promise<void> {
+async function runToystoreClient(url: string): Promise<void> {
   const placed: { readonly number: unknown; readonly name: string; readonly qty: number }[] = [];
   const toys = "tux whale fox elephant dolphin monopoly lego marbles frisbee bicycle".split(" ");
   for (const [i, name] of toys.entries()) {
-    const toy = await read(url, `GET /products/${name}`);
+    const toy = await requestJson(url, `GET /products/${name}`);
     assert.ok((toy.qty as number) > 0);
     const qty = 1 + (i % 5);
-    const { data } = await read(url, "POST /orders", { name, qty });
+    const { data } = await requestJson(url, "POST /orders", { name, qty });
     placed.push({ number: (data as Record<string, unknown>).order_number, name, qty });
   }
-  for (const order of placed) assert.deepEqual(await read(url, `GET /orders/${order.number}`), order);
+  for (const order of placed) assert.deepEqual(await requestJson(url, `GET /orders/${order.number}`), order);
 }
 
-async function flask(url: string): Promise<void> {
+async function runFlaskClient(url: string): Promise<void> {
   const placed: Record<string, unknown>[] = [];
   for (let i = 1; i <= 10; i++) {
-    const { stock_name, quantity } = await read(url, `GET /stocks?stock_name=Stock${i}`);
+    const { stock_name, quantity } = await requestJson(url, `GET /stocks?stock_name=Stock${i}`);
     assert.ok((quantity as number) > 0);
     for (const trade_type of ["Buy", "Sell"]) {
       const order = { stock_name, trade_type, quantity: i };
-      placed.push({ order_no: (await read(url, "POST /orders", order)).order_no, ...order });
+      placed.push({ order_no: (await requestJson(url, "POST /orders", order)).order_no, ...order });
     }
   }
   for (const order of placed) {
-    assert.deepEqual(await read(url, `GET /orders?order_no=${order.order_no}`), { data: order });
+    assert.deepEqual(await requestJson(url, `GET /orders?order_no=${order.order_no}`), { data: order });
   }
 }
 
-async function pygmy(url: string): Promise<void> {
+async function runPygmyClient(url: string): Promise<void> {
   for (const topic of ["ds", "gs"])
-    assert.ok(Array.isArray((await read(url, `GET /search?topic=${topic}`)).books));
+    assert.ok(Array.isArray((await requestJson(url, `GET /search?topic=${topic}`)).books));
   for (let id = 1; id <= 4; id++) {
-    await read(url, `POST /update?item=${id}`, { delta: 2 });
-    const { books } = await read(url, `GET /lookup?item=${id}`);
+    await requestJson(url, `POST /update?item=${id}`, { delta: 2 });
+    const { books } = await requestJson(url, `GET /lookup?item=${id}`);
     const [book] = books as readonly { readonly title: string }[];
     const { status, body } = await requestAndCloseEarly(url, `GET /buy?item=${id}`);
     assert.deepEqual([status, body], [200, `Bought ${book?.title}`]);
@@ -87,7 +87,7 @@ async function pygmy(url: string): Promise<void> {
 }
 
 /** Imitates the client of "Asterix and Double Trouble", which sends all its requests on one connection. */
-async function asterix(url: string): Promise<void> {
+async function runAsterixClient(url: string): Promise<void> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   let asked = 0;
   const ask = async (method: string, path: string, sent?: object): Promise<ReceivedReply> => {
@@ -126,8 +126,8 @@ async function asterix(url: string): Promise<void> {
 }
 
 export const publishedClients: Readonly<Record<DialectName, (url: string) => Promise<void>>> = {
-  asterix,
-  toystore,
-  pygmy,
-  flask,
+  asterix: runAsterixClient,
+  toystore: runToystoreClient,
+  pygmy: runPygmyClient,
+  flask: runFlaskClient,
 };

@@ -16,15 +16,15 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
-import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, runSuccessfully, startMarket } from "./market.test-support.ts";
 
-type Change = Request & { readonly path: string };
+type WriteRequest = Request & { readonly path: string };
 
 /**
  * The command kinds that the log must contain. Other kinds would need a large market, an upgrade or 500 expired hold
  * lines.
  */
-const expected: readonly Command["kind"][] = [
+const expectedCommandKinds: readonly Command["kind"][] = [
   "found",
   "open-session",
   "acknowledge",
@@ -54,13 +54,13 @@ const expected: readonly Command["kind"][] = [
   "start-access",
 ];
 
-const erased = "erased@example.org";
+const erasedCustomer = "erased@example.org";
 
 /**
  * Creates a random request generator for each kind of write. They reuse ids from earlier replies, so many requests are
  * refused.
  */
-function generators(seed: number, receiver: string) {
+function createRequestGenerators(seed: number, receiver: string) {
   const random = seededRandom(seed);
   const pick = <T>(values: readonly T[]): T => values[integerBetween(random, 0, values.length - 1)] as T;
   const known = { orders: [0], holds: ["0".repeat(32)], webhooks: [1] };
@@ -69,10 +69,10 @@ function generators(seed: number, receiver: string) {
   const line = () => ({ name: pick(["FishCo", "BoarCo"]), quantity: pick([2, 2, 3, 5_000]) });
   const basket = () => ({
     ...pick([line(), { lines: [line(), line()] }]),
-    customer: pick([erased, "Erased@example.org ", "Ann"]),
+    customer: pick([erasedCustomer, "Erased@example.org ", "Ann"]),
     reference: pick(["basket 1", "basket 2"]),
   });
-  const draws: readonly (() => Change)[] = [
+  const draws: readonly (() => WriteRequest)[] = [
     () => ({ path: "/orders", body: basket() }),
     () => ({ path: "/orders/batch", body: { orders: [basket(), { ...line(), type: "sell" }] } }),
     () => ({
@@ -101,7 +101,7 @@ function generators(seed: number, receiver: string) {
     () => ({ path: `/webhooks/${recent(known.webhooks)}/rotate`, body: {} }),
     () => ({ path: `/webhooks/${pick(known.webhooks.slice(0, 2))}`, method: "DELETE" }),
   ];
-  const learn = ({ path }: Change, { body }: Answer): void => {
+  const learn = ({ path }: WriteRequest, { body }: Answer): void => {
     const { data } = JSON.parse(body);
     if (typeof data?.number === "number") known.orders.push(data.number);
     if (data !== undefined && path === "/holds") known.holds.push(data.id);
@@ -111,7 +111,7 @@ function generators(seed: number, receiver: string) {
 }
 
 /** Computes what a stored reply must look like after the customer has been erased. */
-function withoutErased(body: string): unknown {
+function replyAfterErasure(body: string): unknown {
   return JSON.parse(body, (_, value) => {
     if (!/erased@/i.test(value?.customer ?? "")) return value;
     const { customer: __, reference: ___, ...others } = value;
@@ -125,7 +125,7 @@ function withoutErased(body: string): unknown {
   });
 }
 
-async function exportsOf(market: Market): Promise<readonly string[]> {
+async function exportAllTables(market: Market): Promise<readonly string[]> {
   // Export sequentially, because a front-end refuses a third export at the same time.
   const tables = [];
   for (const table of ["items", "orders", "movements", "order-1"])
@@ -141,12 +141,12 @@ test(`retries, log inspection, the console, export and backup all handle a rando
   cleanUp(t, () => receiver.close());
   const options = { standalone: true, words: ["--allow-private-webhooks", "--access", "open"] };
   const market = await startMarket(t, options);
-  const { draws, learn } = generators(
+  const { draws, learn } = createRequestGenerators(
     testSeed,
     `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`,
   );
-  const sent: { readonly change: Change; readonly first: Answer }[] = [];
-  const send = ({ path, ...request }: Change): Promise<Answer> => call(`${market.url}${path}`, request);
+  const sent: { readonly change: WriteRequest; readonly first: Answer }[] = [];
+  const send = ({ path, ...request }: WriteRequest): Promise<Answer> => call(`${market.url}${path}`, request);
   for (let round = 0; round < 12; round++) {
     for (const draw of draws) {
       const change = { ...draw(), key: `key-${sent.length}` };
@@ -171,8 +171,8 @@ test(`retries, log inspection, the console, export and backup all handle a rando
     (await market.run("key", "add", "web", "--scope", "checkout", "--json")).stdout,
   );
   await Promise.all([
-    succeed(market, "key", "revoke", `${key}`),
-    succeed(market, "access", "--units-per-buyer", "4"),
+    runSuccessfully(market, "key", "revoke", `${key}`),
+    runSuccessfully(market, "access", "--units-per-buyer", "4"),
   ]);
 
   const assertRepeated = async (expected: (body: string) => unknown): Promise<void> => {
@@ -192,8 +192,8 @@ test(`retries, log inspection, the console, export and backup all handle a rando
     "after a customer is erased, repeated requests get replies without that customer, however the name was capitalised",
     async () => {
       assert.ok(sent.some(({ first }) => first.body.includes("Erased@")));
-      await succeed(market, "forget-customer", erased);
-      await assertRepeated(withoutErased);
+      await runSuccessfully(market, "forget-customer", erasedCustomer);
+      await assertRepeated(replyAfterErasure);
     },
   );
 
@@ -216,7 +216,7 @@ test(`retries, log inspection, the console, export and backup all handle a rando
         commands.filter(({ outcome }) => outcome === null),
         [],
       );
-      return expected.every((kind) => commands.some(({ command }) => command.kind === kind));
+      return expectedCommandKinds.every((kind) => commands.some(({ command }) => command.kind === kind));
     });
     const { code, stdout } = await market.run("log", "show", "order-1", "--limit", "100000");
     assert.equal(code, 0);
@@ -228,7 +228,7 @@ test(`retries, log inspection, the console, export and backup all handle a rando
     async () => {
       const [, address, token] = await eventually(
         "the console",
-        () => /^console +(\S+)#(\S+)/m.exec(market.said) ?? undefined,
+        () => /^console +(\S+)#(\S+)/m.exec(market.supervisorOutput) ?? undefined,
       );
       const ask = async (path: string) => {
         const { status, body } = await call(`${address}api/${path}`, { token: token ?? "" });
@@ -245,11 +245,11 @@ test(`retries, log inspection, the console, export and backup all handle a rando
   await t.test(
     "a market restored from a backup exports the same items, orders and stock movements as the original",
     async () => {
-      const before = await exportsOf(market);
+      const before = await exportAllTables(market);
       assert.doesNotMatch(before.join(), /erased@/i);
-      await succeed(market, "backup", market.file("running.backup"));
+      await runSuccessfully(market, "backup", market.file("running.backup"));
       await market.stop();
-      await succeed(market, "backup", market.file("stopped.backup"), "--from", "order-1");
+      await runSuccessfully(market, "backup", market.file("stopped.backup"), "--from", "order-1");
       for (const file of (isFullDepth ? ["running", "stopped"] : ["stopped"]).map((name) =>
         market.file(`${name}.backup`),
       )) {
@@ -258,8 +258,8 @@ test(`retries, log inspection, the console, export and backup all handle a rando
           ...options,
           prepare: (data) => renameSync(`${file}.restored`, data),
         });
-        assert.deepEqual(await exportsOf(restored), before);
-        assert.equal(await restored.differences("--deep"), "");
+        assert.deepEqual(await exportAllTables(restored), before);
+        assert.equal(await restored.findReplicaDifferences("--deep"), "");
         await restored.stop();
       }
     },

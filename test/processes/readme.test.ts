@@ -10,20 +10,20 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts";
-import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
+import { byDepth, isQuickRun, longTest } from "../../src/lib/depth.test-support.ts";
+import { root, signalProcessGroup, Terminal } from "./terminal.test-support.ts";
 
-const install = "npm ci && ";
-const recoveredWithinMs = 60_000;
+const installCommandPrefix = "npm ci && ";
+const recoveryTimeoutMs = 60_000;
 
 /** Returns the lines of each `sh` code block between the README's "Quick start" and "Promises" headings. */
-function commandBlocks(): readonly (readonly string[])[] {
+function readmeCommandBlocks(): readonly (readonly string[])[] {
   const readme = readFileSync(join(root, "README.md"), "utf8");
   const section = /^## Quick start\n([\s\S]*?)^## Promises/m.exec(readme)?.[1] ?? "";
   return [...section.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block = ""]) => block.trim().split("\n"));
 }
 
-async function assertFree(port: number): Promise<void> {
+async function assertPortFree(port: number): Promise<void> {
   const server = createServer().listen(port, "127.0.0.1");
   await once(server, "listening").catch(() => {
     assert.fail(`Port ${port}, which the README uses, is taken: end what listens there, then test again.`);
@@ -33,18 +33,18 @@ async function assertFree(port: number): Promise<void> {
 }
 
 test("the README's quick start does what it says", async (t) => {
-  const blocks = commandBlocks();
+  const blocks = readmeCommandBlocks();
   const counts = blocks.map((lines) => lines.length);
   assert.deepEqual(counts, [1, 2, 3, 2], "the README's commands are others: adapt this test to them");
   const [[start = ""] = [], order = [], look = [], shop = []] = blocks;
   const ports = new Set(blocks.flat().flatMap((line) => /http:\/\/127\.0\.0\.1:(\d+)/.exec(line)?.[1] ?? []));
   assert.equal(ports.size, 1);
-  await assertFree(Number([...ports][0]));
+  await assertPortFree(Number([...ports][0]));
   const terminal = new Terminal();
   t.after(() => terminal.close());
 
-  assert.ok(start.startsWith(install), start);
-  const up = await terminal.start(start.slice(install.length));
+  assert.ok(start.startsWith(installCommandPrefix), start);
+  const up = await terminal.startMarket(start.slice(installCommandPrefix.length));
   const before = await terminal.status();
 
   // This order must get number 0, because the README's next command looks up order 0.
@@ -65,12 +65,12 @@ test("the README's quick start does what it says", async (t) => {
       const isLed = leader !== null && term > before.term;
       return isKilled && isLed && processes.every(({ life }) => life === "ready") && caughtUp;
     },
-    recoveredWithinMs,
+    recoveryTimeoutMs,
   );
 
   // Add a rate limit in a normal run, or else `bazaar shop` would saturate the CPU for ten seconds.
   const pace = byDepth("", " --rate 50", "");
-  if (!isQuick)
+  if (!isQuickRun)
     assert.match(
       await terminal.run(`${shop[0]?.replace(/ +#.*/, "")}${pace}`),
       /^5 clients.*\n[\s\S]*verified/m,
@@ -79,7 +79,7 @@ test("the README's quick start does what it says", async (t) => {
 
   await terminal.status();
   const ended = once(up.child, "close");
-  signalGroup(up.child, "SIGINT");
+  signalProcessGroup(up.child, "SIGINT");
   await ended;
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), [], "Ctrl-C stops everything");
   assert.ok(existsSync(join(terminal.data, "cluster.json")), "the data stays");
@@ -102,7 +102,7 @@ longTest(
       [`npm start --port=${port}`, isKept],
     ] as const;
     for (const [line, expected] of refusals) {
-      const { child, said } = terminal.type(line);
+      const { child, said } = terminal.spawnCommand(line);
       const [code] = (await once(child, "close")) as [number | null];
       assert.equal(code, 2, said.stderr);
       assert.match(said.stderr, expected);

@@ -10,20 +10,20 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { cannotSetClock, WallClock } from "../../lab/torture/wall-clock.ts";
-import { launchChromium, withoutChromium } from "./browser.test-support.ts";
-import { signalGroup, Terminal } from "./terminal.test-support.ts";
+import { WallClock, whyCannotSetClock } from "../../lab/torture/wall-clock.ts";
+import { launchChromium, skipWithoutChromium } from "./browser.test-support.ts";
+import { signalProcessGroup, Terminal } from "./terminal.test-support.ts";
 
-type Fields = Readonly<Record<string, string>>;
+type FieldValuesByLabel = Readonly<Record<string, string>>;
 
-const secretIn = (text: string): string => /bzk_[\w-]+/.exec(text)?.[0] ?? assert.fail(text);
-const vat = (rate: number, amountMinor: number, line?: number) => ({
+const findApiKeySecret = (text: string): string => /bzk_[\w-]+/.exec(text)?.[0] ?? assert.fail(text);
+const includedVat = (rate: number, amountMinor: number, line?: number) => ({
   ...{ kind: "tax", label: `VAT ${rate}%`, included: true, amountMinor },
   ...(line === undefined ? { of: "shipping" } : { line }),
 });
 
 test("a record label runs a limited release in the back office, from adding items to the monthly tax report", {
-  skip: withoutChromium || cannotSetClock,
+  skip: skipWithoutChromium || whyCannotSetClock,
 }, async (t) => {
   const terminal = new Terminal("project", "label/data");
   t.after(() => terminal.close());
@@ -40,10 +40,10 @@ test("a record label runs a limited release in the back office, from adding item
     clock.set(Math.round((time - Date.now()) / 1_000));
     await page.clock.setSystemTime(time);
     const variables = Object.entries(clock.environment).map(([name, value]) => `${name}='${value}'`);
-    return await terminal.start(`${variables.join(" ")} ${printed.trim().split("\n").at(-1)} --port 0`);
+    return await terminal.startMarket(`${variables.join(" ")} ${printed.trim().split("\n").at(-1)} --port 0`);
   };
   const market = await start(1);
-  const keys = { owner: secretIn(market.said.stdout), checkout: "", fulfill: "" };
+  const keys = { owner: findApiKeySecret(market.said.stdout), checkout: "", fulfill: "" };
 
   const dialog = page.getByRole("dialog");
   const click = (name: string, within = page.locator("body")) =>
@@ -56,7 +56,7 @@ test("a record label runs a limited release in the back office, from adding item
     if (link) await page.getByRole("link", { name: link, exact: true }).first().click();
   };
   /** Presses a button, and fills in the fields that appear. */
-  const enter = async (button: string, fields: Fields = {}): Promise<void> => {
+  const enter = async (button: string, fields: FieldValuesByLabel = {}): Promise<void> => {
     await click(button);
     for (const [label, text] of Object.entries(fields))
       await dialog.getByLabel(label, { exact: true }).fill(text);
@@ -80,10 +80,10 @@ test("a record label runs a limited release in the back office, from adding item
     "the owner adds items, bundles and API keys in the back office, and opens a sale",
     async () => {
       const stock = { "Units in stock": "8" };
-      const items: readonly Fields[] = [
+      const items: readonly FieldValuesByLabel[] = [
         { Name: "LP", Price: "29.90", ...stock, "Most units for one customer": "2" },
         { Name: "Book", Price: "14.90", ...stock },
-        ...["M", "L"].flatMap((size): Fields[] => [
+        ...["M", "L"].flatMap((size): FieldValuesByLabel[] => [
           {
             Name: `Shirt ${size}`,
             Price: "24.90",
@@ -104,7 +104,7 @@ test("a record label runs a limited release in the back office, from adding item
         await enter("Add a key", { Name: scope });
         await dialog.getByLabel(`${scope}:`).check();
         await save("Add it");
-        keys[scope] = secretIn(
+        keys[scope] = findApiKeySecret(
           await page.getByRole("region", { name: "New secret" }).filter({ hasText: scope }).ariaSnapshot(),
         );
       }
@@ -136,12 +136,16 @@ test("a record label runs a limited release in the back office, from adding item
           lines: names.map((name) => ({ name, quantity: 1 })),
         });
         await post(`/holds/${id}/confirm`, {
-          adjustments: [{ kind: "shipping", amountMinor: 490 }, vat(19, 78), ...taxes],
+          adjustments: [{ kind: "shipping", amountMinor: 490 }, includedVat(19, 78), ...taxes],
           metadata: { address: "Mühlweg 1" },
         });
       };
-      await buy("ann", ["LP", "Bundle M"], [vat(19, 477, 0), vat(19, 741, 1), vat(7, 82, 1)]);
-      await buy("ben", ["LP"], [vat(19, 477, 0)]);
+      await buy(
+        "ann",
+        ["LP", "Bundle M"],
+        [includedVat(19, 477, 0), includedVat(19, 741, 1), includedVat(7, 82, 1)],
+      );
+      await buy("ben", ["LP"], [includedVat(19, 477, 0)]);
       await show("Orders");
       await enter("Create order", { Items: "Bundle L", Customer: "ann" });
       await click("Review");
@@ -252,7 +256,7 @@ test("a record label runs a limited release in the back office, from adding item
   await t.test(
     "last month's tax report is exact to the cent, and is not changed by a cancellation made this month",
     async () => {
-      signalGroup(market.child, "SIGINT");
+      signalProcessGroup(market.child, "SIGINT");
       await once(market.child, "close");
       await click("Sign out");
       await page.goto(`${(await start(0)).url}/office`);

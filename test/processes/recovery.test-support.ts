@@ -10,7 +10,7 @@ import { Ledger } from "./ledger.test-support.ts";
 import { isFullDepth, shareMarket, startMarket } from "./market.test-support.ts";
 
 /** Market options that make the log use small segments, and compact them as early as possible. */
-export const shortLog = { logKeep: 0, logSegment: 0.0625 } as const;
+export const shortLogOptions = { logKeep: 0, logSegment: 0.0625 } as const;
 
 export interface RecoveryFixture {
   readonly market: Market;
@@ -18,13 +18,16 @@ export interface RecoveryFixture {
 }
 
 /** Starts a market of three replicas for one test, with a client (`ledger`) that records all orders. */
-export async function openFixture(t: TestContext, options: MarketOptions = {}): Promise<RecoveryFixture> {
+export async function startRecoveryFixture(
+  t: TestContext,
+  options: MarketOptions = {},
+): Promise<RecoveryFixture> {
   const market = await startMarket(t, { catalogs: 0, ...options });
   return { market, ledger: new Ledger(market) };
 }
 
 /** Shares one market and client among all tests of the file. */
-export function shareFixture(options: MarketOptions): () => RecoveryFixture {
+export function shareRecoveryFixture(options: MarketOptions): () => RecoveryFixture {
   const theMarket = shareMarket(options);
   let ledger: Ledger | undefined;
   return () => {
@@ -41,14 +44,14 @@ export function emptyDirectory(directory: string): void {
 /** Waits until the supervisor's output has a line about the replica `name` that matches `words`. */
 export async function waitForReplicaMessage(market: Market, name: string, words: RegExp): Promise<void> {
   const line = new RegExp(`^${name}: .*(?:${words.source})`, "m");
-  await eventually(`${name}: ${words.source}`, () => line.test(market.said), 60_000);
+  await eventually(`${name}: ${words.source}`, () => line.test(market.supervisorOutput), 60_000);
 }
 
 /**
  * Kills leaders until the replica with the highest id leads, which usually wins an election among all replicas.
  * Otherwise a leadership transfer to it could disturb the test.
  */
-export async function preferredReplicaLeads(market: Market): Promise<void> {
+export async function makePreferredReplicaLeader(market: Market): Promise<void> {
   const preferred = (await market.processes("order")).at(-1)?.name;
   for (;;) {
     const { leader } = await market.untilHealthy();
@@ -64,19 +67,19 @@ export async function compactLogsPast(market: Market, ledger: Ledger, name: stri
   const others = replicas.filter((row) => row.name !== name).map((row) => row.name);
   const behind = Math.max(...replicas.map(({ lastIndex }) => lastIndex ?? 0));
   const isDropped = (other: string): boolean =>
-    timeline.of(other, "log-compacted").some(({ through }) => through > behind);
-  while (!others.every(isDropped)) await ledger.place(5);
+    timeline.eventsOfKind(other, "log-compacted").some(({ through }) => through > behind);
+  while (!others.every(isDropped)) await ledger.placeOrders(5);
 }
 
 /** The pause between batches, because a client without pauses would take the processors from the replicas. */
 const batchPauseMs = isFullDepth ? 25 : 150;
 
 /** Runs `during`, and keeps placing batches of orders until it has finished. */
-export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void>): Promise<void> {
+export async function whilePlacingOrders(ledger: Ledger, during: () => Promise<void>): Promise<void> {
   let isOver = false;
   const flow = async (): Promise<void> => {
     while (!isOver) {
-      await ledger.place(20);
+      await ledger.placeOrders(20);
       await sleep(batchPauseMs);
     }
   };
@@ -92,7 +95,7 @@ export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void
  */
 export async function assertReplicasAgree(market: Market, ledger: Ledger): Promise<void> {
   await market.untilHealthy();
-  assert.equal(await market.differences("--deep"), "");
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
   await ledger.verify();
-  assert.deepEqual(await market.unexpectedEnds(), []);
+  assert.deepEqual(await market.findUnexpectedExits(), []);
 }

@@ -11,50 +11,50 @@ import Database from "better-sqlite3";
 import type { Answer } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { logFiles, type Segment, segmentsOf } from "../../lab/torture/log-damage.ts";
-import { cannotInjectSyncFaults, SyncFaults } from "../../lab/torture/sync-faults.ts";
+import { logFiles, readUsedSegments, type Segment } from "../../lab/torture/log-damage.ts";
+import { SyncFaults, whyCannotInjectSyncFaults } from "../../lab/torture/sync-faults.ts";
 import { present } from "../../src/lib/assert.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { proveCatchUp } from "../proof/catch-up.ts";
 import { Findings } from "../proof/findings.ts";
 import {
   alterDatabase,
+  checkRecoveryFromDatabaseDamage,
   databaseDamages,
-  databaseOf,
-  surviveDatabaseDamage,
+  replicaDatabasePath,
 } from "./database-damage.test-support.ts";
-import { isFullDepth, succeed } from "./market.test-support.ts";
+import { isFullDepth, runSuccessfully } from "./market.test-support.ts";
 import {
   assertReplicasAgree,
   emptyDirectory,
-  shareFixture,
-  shortLog,
+  shareRecoveryFixture,
+  shortLogOptions,
   waitForReplicaMessage,
 } from "./recovery.test-support.ts";
 
-const scene = shareFixture({ catalogs: 0, logSegment: shortLog.logSegment });
+const recoveryFixture = shareRecoveryFixture({ catalogs: 0, logSegment: shortLogOptions.logSegment });
 
-const follower = async (market: Market): Promise<string> =>
+const firstFollower = async (market: Market): Promise<string> =>
   present((await market.followers())[0], "a follower");
 
 // This runs only at full depth, because the tests below also make replicas catch up, with fewer orders.
 fullTest(
   "a replica that was down while thousands of orders were placed catches up from the log",
   async (t) => {
-    const { market, ledger } = scene();
+    const { market, ledger } = recoveryFixture();
     const findings = new Findings(t.name);
     await proveCatchUp(market, { orders: isFullDepth ? 5_000 : 2_000, by: "log" }, findings, ledger);
     assert.deepEqual(findings.faults, []);
   },
 );
 
-interface TornEnd {
+interface TornWriteCase {
   readonly name: string;
   readonly inflict: (segment: Segment) => void;
 }
 
 /** Ways in which a power cut can damage the end of a log. */
-const tornEnds: readonly TornEnd[] = [
+const tornWriteCases: readonly TornWriteCase[] = [
   {
     name: "a last record that was half written",
     inflict: ({ path, bytes, end }) => writeFileSync(path, bytes.fill(0, end - 20, end)),
@@ -80,39 +80,43 @@ const tornEnds: readonly TornEnd[] = [
   },
 ];
 
-for (const { name, inflict } of isFullDepth ? tornEnds : tornEnds.slice(0, 1)) {
+for (const { name, inflict } of isFullDepth ? tornWriteCases : tornWriteCases.slice(0, 1)) {
   test(`a torn write at the end of the log is truncated: ${name}`, async () => {
-    const { market, ledger } = scene();
+    const { market, ledger } = recoveryFixture();
     const timeline = await market.watch();
-    await ledger.place(5);
+    await ledger.placeOrders(5);
     await market.untilHealthy();
-    const victim = await follower(market);
-    await market.hold(victim);
-    inflict(present(segmentsOf(market.replicaDirectory(victim)).at(-1), "a segment"));
-    await ledger.place(5);
-    const recoveries = timeline.of(victim, "recovery-started").length;
+    const victim = await firstFollower(market);
+    await market.killAndKeepDown(victim);
+    inflict(present(readUsedSegments(market.replicaDirectory(victim)).at(-1), "a segment"));
+    await ledger.placeOrders(5);
+    const recoveries = timeline.eventsOfKind(victim, "recovery-started").length;
     const cut = timeline.next(victim, "tail-cut");
     await market.start(victim);
     assert.ok((await cut).bytes > 0);
     await assertReplicasAgree(market, ledger);
-    assert.equal(timeline.of(victim, "recovery-started").length, recoveries);
+    assert.equal(timeline.eventsOfKind(victim, "recovery-started").length, recoveries);
   });
 }
 
-const syncs = [
+const fsyncFailureCases = [
   { name: "the leader's log", who: (market: Market) => market.leader(), files: logFiles },
-  { name: "a follower's log", who: follower, files: logFiles },
-  { name: "a follower's database", who: follower, files: (path: string) => [`${path}/orders.sqlite-wal`] },
+  { name: "a follower's log", who: firstFollower, files: logFiles },
+  {
+    name: "a follower's database",
+    who: firstFollower,
+    files: (path: string) => [`${path}/orders.sqlite-wal`],
+  },
 ] as const;
 
 // After a failed fsync the disk's content is unknown, and a second fsync proves nothing. So the replica must restart.
-for (const { name, who, files } of isFullDepth ? syncs : syncs.slice(0, 1)) {
+for (const { name, who, files } of isFullDepth ? fsyncFailureCases : fsyncFailureCases.slice(0, 1)) {
   test(`a failed fsync of ${name} makes that replica restart, and no acknowledged order is lost`, {
-    skip: cannotInjectSyncFaults,
+    skip: whyCannotInjectSyncFaults,
   }, async (t) => {
-    const { market, ledger } = scene();
+    const { market, ledger } = recoveryFixture();
     const timeline = await market.watch();
-    await ledger.place(20);
+    await ledger.placeOrders(20);
     await market.untilHealthy();
     const victim = await who(market);
     const { pid, restarts } = await market.process(victim);
@@ -121,22 +125,22 @@ for (const { name, who, files } of isFullDepth ? syncs : syncs.slice(0, 1)) {
     market.expectExit(pid);
     const failing = await SyncFaults.fail(present(pid, "its pid"), files(market.replicaDirectory(victim)));
     t.after(() => failing.close());
-    await ledger.place(200);
+    await ledger.placeOrders(200);
     const { code, wanted } = await exited;
     assert.deepEqual([code, wanted], [1, false]);
     await ready;
-    await ledger.place(20);
+    await ledger.placeOrders(20);
     await assertReplicasAgree(market, ledger);
     assert.equal((await market.process(victim)).restarts, restarts + 1);
   });
 }
 
 test("check --deep identifies a replica with an altered order, and repair rebuilds its database", async () => {
-  const { market, ledger } = scene();
-  await ledger.place(100);
+  const { market, ledger } = recoveryFixture();
+  await ledger.placeOrders(100);
   await market.untilHealthy();
-  const victim = await follower(market);
-  const database = databaseOf(market, victim);
+  const victim = await firstFollower(market);
+  const database = replicaDatabasePath(market, victim);
   const isWritten = (): boolean => {
     const reader = new Database(database, { readonly: true });
     try {
@@ -147,16 +151,16 @@ test("check --deep identifies a replica with an altered order, and repair rebuil
   };
   // Wait until the order is in the database file. Otherwise a replay of the log would undo the alteration.
   await eventually("the order to be in the file", isWritten);
-  await market.hold(victim);
+  await market.killAndKeepDown(victim);
   alterDatabase(database, "UPDATE orders SET reference = 'order 4 or 5' WHERE number = 42");
   await market.start(victim);
   await market.untilHealthy();
-  const wrong = await market.differences("--deep");
+  const wrong = await market.findReplicaDifferences("--deep");
   assert.match(wrong, /^check ended with 3/);
   assert.match(wrong, new RegExp(`^${victim} differs: \`repair ${victim}\` quarantines its database`, "m"));
   assert.equal(wrong.match(/differs:/g)?.length, 1, wrong);
 
-  const repaired = await succeed(market, "repair", victim);
+  const repaired = await runSuccessfully(market, "repair", victim);
   const [aside = ""] = /\S+orders\.sqlite\.set-aside-\d+/.exec(repaired) ?? [];
   assert.ok(existsSync(aside), repaired);
   await assertReplicasAgree(market, ledger);
@@ -164,7 +168,7 @@ test("check --deep identifies a replica with an altered order, and repair rebuil
 
 for (const damage of isFullDepth ? databaseDamages : databaseDamages.slice(0, 1)) {
   test(`a replica rebuilds a broken database by replaying its own log: ${damage.name}`, async () => {
-    await surviveDatabaseDamage(damage, scene(), 0);
+    await checkRecoveryFromDatabaseDamage(damage, recoveryFixture(), 0);
   });
 }
 
@@ -172,22 +176,22 @@ for (const damage of isFullDepth ? databaseDamages : databaseDamages.slice(0, 1)
 fullTest(
   "a replica that dies while rebuilding its database still reports the rebuild after the restart",
   async () => {
-    const { market, ledger } = scene();
+    const { market, ledger } = recoveryFixture();
     const timeline = await market.watch();
-    await ledger.place(100);
+    await ledger.placeOrders(100);
     await market.untilHealthy();
-    const victim = await follower(market);
+    const victim = await firstFollower(market);
     const others = (await market.processes("order"))
       .map(({ name }) => name)
       .filter((name) => name !== victim);
-    await market.hold(victim);
-    const file = databaseOf(market, victim);
+    await market.killAndKeepDown(victim);
+    const file = replicaDatabasePath(market, victim);
     alterDatabase(file);
     writeFileSync(file, readFileSync(file).fill(0xa5));
     // Without a leader, the replica cannot learn its commit index, so the rebuild cannot proceed.
     await market.pause(...others);
-    const finished = timeline.of(victim, "recovery-finished").length;
-    const started = timeline.of(victim, "recovery-started").length;
+    const finished = timeline.eventsOfKind(victim, "recovery-finished").length;
+    const started = timeline.eventsOfKind(victim, "recovery-started").length;
     try {
       const first = timeline.next(victim, "recovery-started");
       await market.start(victim);
@@ -199,16 +203,16 @@ fullTest(
         const { state, recovering = "" } = await market.process(victim);
         return state === "recovering" && /database was quarantined/.test(recovering);
       });
-      assert.equal(timeline.of(victim, "recovery-finished").length, finished);
+      assert.equal(timeline.eventsOfKind(victim, "recovery-finished").length, finished);
     } finally {
       await market.resume(...others);
     }
     await assertReplicasAgree(market, ledger);
-    assert.equal(timeline.of(victim, "recovery-finished").length, finished + 1);
+    assert.equal(timeline.eventsOfKind(victim, "recovery-finished").length, finished + 1);
     await market.kill(victim);
     await assertReplicasAgree(market, ledger);
     assert.equal(
-      timeline.of(victim, "recovery-started").length,
+      timeline.eventsOfKind(victim, "recovery-started").length,
       started + 2,
       "it is whole and has forgotten it",
     );
@@ -216,21 +220,21 @@ fullTest(
 );
 
 test("a replica whose state differs from the majority's rebuilds its database automatically", async () => {
-  const { market, ledger } = scene();
+  const { market, ledger } = recoveryFixture();
   const timeline = await market.watch();
-  await ledger.place(100);
+  await ledger.placeOrders(100);
   await market.untilHealthy();
-  const victim = await follower(market);
-  await market.hold(victim);
-  alterDatabase(databaseOf(market, victim), "UPDATE items SET quantity = quantity + 1");
+  const victim = await firstFollower(market);
+  await market.killAndKeepDown(victim);
+  alterDatabase(replicaDatabasePath(market, victim), "UPDATE items SET quantity = quantity + 1");
   await market.start(victim);
   await market.untilHealthy();
   market.expectExit((await market.process(victim)).pid);
   // The altered row changes the state hash only when an order rewrites it. The next hash comparison then detects it.
-  const before = timeline.of(victim, "recovery-started").length;
+  const before = timeline.eventsOfKind(victim, "recovery-started").length;
   const isNoticed = async () => {
-    await ledger.place(1_000);
-    return timeline.of(victim, "recovery-started")[before];
+    await ledger.placeOrders(1_000);
+    return timeline.eventsOfKind(victim, "recovery-started")[before];
   };
   const { reason } = await eventually("the difference to be noticed", isNoticed, 60_000);
   assert.match(reason, /differs from that of the majority/);
@@ -254,23 +258,23 @@ for (const [name, index] of [
 ] as const) {
   if (index === -2 && !isFullDepth) continue;
   test(`a log with a flipped bit ${name} is quarantined, and the replica recovers from the others`, async () => {
-    const { market, ledger } = scene();
+    const { market, ledger } = recoveryFixture();
     const timeline = await market.watch();
-    for (let i = 0; i < 6; i++) await ledger.place(100, { wide: true });
-    const victim = await follower(market);
+    for (let i = 0; i < 6; i++) await ledger.placeOrders(100, { wide: true });
+    const victim = await firstFollower(market);
     // Damage in the last write would look like a torn write. So make sure that the last segment has five separate
     // writes.
     for (let writes = 0, last = ""; writes < 5; ) {
-      await ledger.place(1);
+      await ledger.placeOrders(1);
       await market.untilHealthy();
-      const { path } = present(segmentsOf(market.replicaDirectory(victim)).at(-1), "a segment");
+      const { path } = present(readUsedSegments(market.replicaDirectory(victim)).at(-1), "a segment");
       writes = path === last ? writes + 1 : 0;
       last = path;
     }
-    await market.hold(victim);
-    const segment = present(segmentsOf(market.replicaDirectory(victim)).at(index), "a segment");
+    await market.killAndKeepDown(victim);
+    const segment = present(readUsedSegments(market.replicaDirectory(victim)).at(index), "a segment");
     const damaged = flipMiddleBit(segment);
-    await ledger.place(5);
+    await ledger.placeOrders(5);
     const lost = timeline.next(victim, "recovery-started");
     const recovered = timeline.next(victim, "recovery-finished");
     await market.start(victim);
@@ -292,12 +296,12 @@ for (const [name, directoryOf] of [
 ] as const) {
   if (name === "log alone" && !isFullDepth) continue;
   test(`a replica whose ${name} was emptied counts in no quorum until all other replicas have answered it`, async () => {
-    const { market, ledger } = scene();
-    await ledger.place(200);
+    const { market, ledger } = recoveryFixture();
+    await ledger.placeOrders(200);
     await market.untilHealthy();
     const leader = await market.leader();
     const [emptied = "", paused = ""] = await market.followers();
-    await market.hold(emptied);
+    await market.killAndKeepDown(emptied);
     emptyDirectory(directoryOf(market, emptied));
     await market.pause(paused);
     const early: Answer[] = [];
@@ -316,10 +320,10 @@ for (const [name, directoryOf] of [
       const { stdout } = await market.run("status");
       assert.match(stdout, new RegExp(`^${emptied} is recovering: its log was lost`, "m"));
 
-      waiting = Promise.all([1, 2, 3].map(async () => early.push(await ledger.attempt())));
+      waiting = Promise.all([1, 2, 3].map(async () => early.push(await ledger.tryOneOrder())));
       await eventually("the leader to step down", async () => (await market.status()).leader === null);
       await eventually("orders to be refused at once", async () => {
-        const { status, tookMs } = await ledger.attempt();
+        const { status, tookMs } = await ledger.tryOneOrder();
         assert.ok(status === 503 || status === 504, `an order was answered ${status} without a majority`);
         return status === 503 && tookMs < 1_000;
       });
@@ -332,8 +336,8 @@ for (const [name, directoryOf] of [
     await waitForReplicaMessage(market, emptied, /has recovered its log/);
     await assertReplicasAgree(market, ledger);
 
-    await market.hold(leader);
-    await ledger.place(50);
+    await market.killAndKeepDown(leader);
+    await ledger.placeOrders(50);
     await market.start(leader);
     await assertReplicasAgree(market, ledger);
   });

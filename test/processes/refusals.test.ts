@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
-import { bazaar, type CommandResult, entry } from "../../lab/harness/processes.ts";
+import { bazaar, bazaarScriptPath, type CommandResult } from "../../lab/harness/processes.ts";
 import { present } from "../../src/lib/assert.ts";
 import type { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
 import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
@@ -15,7 +15,7 @@ import { createCluster } from "../../src/processes/supervisor/data-directory/dat
 import { writeSupervisorFile } from "../../src/processes/supervisor/data-directory/supervisor-file.ts";
 import { startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-const single = { orders: 1, catalogs: 0 } as const;
+const singleReplicaOptions = { orders: 1, catalogs: 0 } as const;
 
 function assertRefused(
   { code, stdout, stderr }: CommandResult,
@@ -26,7 +26,7 @@ function assertRefused(
   for (const words of expected) assert.match(stderr, new RegExp(words));
 }
 
-const misspelt: readonly (readonly [words: string, expected: RegExp])[] = [
+const invalidCommandLines: readonly (readonly [words: string, expected: RegExp])[] = [
   ["up --prot 8000", /Did you mean --port\?/],
   ["up --port 70000", /--port must be an integer from 0 to 65535/],
   ["up --orders 4", /--orders must be one of 1, 3, 5/],
@@ -45,7 +45,9 @@ const misspelt: readonly (readonly [words: string, expected: RegExp])[] = [
 
 test("misspelt flags and subcommands, and values out of range, are refused with a hint at the correct usage", async () => {
   await Promise.all(
-    misspelt.map(async ([words, expected]) => assertRefused(await bazaar(...words.split(" ")), expected)),
+    invalidCommandLines.map(async ([words, expected]) =>
+      assertRefused(await bazaar(...words.split(" ")), expected),
+    ),
   );
 });
 
@@ -64,7 +66,10 @@ test("subcommands that need a running market exit with code 4 if there is none, 
 test("a data directory that cannot be created causes an error instead of endless retries", async () => {
   assertRefused(await bazaar("up", "--data", "/proc/none"), "/proc/none cannot be used", "Choose another");
   const env = { ...process.env, XDG_CACHE_HOME: "/proc/none" };
-  assert.equal(spawnSync(process.execPath, [entry, "--version"], { env, timeout: 30_000 }).status, 0);
+  assert.equal(
+    spawnSync(process.execPath, [bazaarScriptPath, "--version"], { env, timeout: 30_000 }).status,
+    0,
+  );
 });
 
 test("a subcommand times out if the supervisor does not answer, and prints the supervisor's process id", async (t) => {
@@ -83,7 +88,7 @@ test("a subcommand times out if the supervisor does not answer, and prints the s
 test("`up` refuses a port that is in use, and flags that contradict the existing data directory", async (t) => {
   const item = { name: "Rose", price: 4.5, quantity: 100 };
   const garden = { name: "garden", resource: "plants", items: [item] };
-  const market = await startMarket(t, { ...single, definition: garden });
+  const market = await startMarket(t, { ...singleReplicaOptions, definition: garden });
   const data = market.file("other");
   for (const frontends of ["1", "2"]) {
     const words = ["--data", data, "--port", `${market.port}`, "--frontends", frontends];
@@ -116,7 +121,7 @@ test("`up --dialect` refuses an incompatible market, and warns if the market lac
   const asked = await bazaar("up", "--data", fresh, "--dialect", "asterix", "--market", "toys");
   assertRefused(asked, 'needs a market that has stocks and takes orders to buy and sell; "toys" has');
   assert.equal(existsSync(fresh), false);
-  const market = await startMarket(t, single);
+  const market = await startMarket(t, singleReplicaOptions);
   await market.stop();
   assertRefused(
     await market.run("up", "--port", "0", "--dialect", "toystore"),
@@ -127,7 +132,7 @@ test("`up --dialect` refuses an incompatible market, and warns if the market lac
   assert.equal((await market.status()).market, "stocks");
   assert.equal((await call(`${market.url}/stocks?stock_name=FishCo`)).status, 200);
   assert.match(
-    market.said,
+    market.supervisorOutput,
     /flask ask for items such as Stock1 and Stock2, which "stocks" was not created with/,
   );
 });
@@ -184,7 +189,7 @@ test("a failed start removes supervisor.json and the control socket's temporary 
 test("`up` restarts an interrupted market creation, but refuses to if the flags now name a different market", async (t) => {
   const toys = present(builtinMarkets.get("toys"), "a market that is not the default");
   const market = await startMarket(t, {
-    ...single,
+    ...singleReplicaOptions,
     words: ["--market", "toys"],
     prepare: (data) => {
       mkdirSync(join(data, "order-1"), { recursive: true });

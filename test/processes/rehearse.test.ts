@@ -6,14 +6,14 @@ import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
-import { bazaar, entry, exitOf, outputOf } from "../../lab/harness/processes.ts";
+import { bazaar, bazaarScriptPath, collectOutput, waitForExit } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import type { RehearsalReport } from "../../lab/rehearse/report.ts";
 import { formatRehearsal } from "../../lab/rehearse/report-text.ts";
-import { shareMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import { runSuccessfully, shareMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const tomorrow = new Date(Date.now() + 86_400_000).toISOString();
-const shoe = (size: string) => ({
+const shoeVariant = (size: string) => ({
   name: `Air ${size}`,
   product: "Air",
   options: { size },
@@ -24,30 +24,30 @@ const market = shareMarket({
   standalone: true,
   definition: {
     ...{ name: "shoes", resource: "shoes", currency: "EUR", sides: ["buy"] },
-    items: [shoe("42"), shoe("43"), { name: "Laces", priceMinor: 300, quantity: 5 }],
+    items: [shoeVariant("42"), shoeVariant("43"), { name: "Laces", priceMinor: 300, quantity: 5 }],
   },
 });
 
-async function sale(...words: readonly string[]): Promise<string> {
+async function runSaleCommand(...words: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await market().run("sale", ...words);
   assert.equal(code, 0, stderr);
   return stdout;
 }
 
 test("`bazaar sale` can create, show, pause, resume, end and list a sale", async () => {
-  assert.equal(await sale("list"), "no sales\n");
-  const created = await sale("create", "laces/2", "--item", "Laces", "--admission-seconds", "30");
+  assert.equal(await runSaleCommand("list"), "no sales\n");
+  const created = await runSaleCommand("create", "laces/2", "--item", "Laces", "--admission-seconds", "30");
   assert.match(
     created,
     /^sale laces\/2 is open: .*\nitems +Laces\n[\s\S]*for 30 s each[\s\S]*seed hash +[0-9a-f]{64}\n/,
   );
-  assert.match(await sale("show", "laces/2"), /^units +5 available, 0 held$/m);
+  assert.match(await runSaleCommand("show", "laces/2"), /^units +5 available, 0 held$/m);
   assert.match((await market().run("doctor")).stdout, /^notice +sales: The sale "laces\/2" may admit more/m);
-  assert.match(await sale("pace", "laces/2", "--pacing", "total"), /^pacing +by the total stock$/m);
-  assert.match(await sale("pause", "laces/2"), /^sale laces\/2 is paused/);
-  assert.equal(JSON.parse(await sale("resume", "laces/2", "--json")).status, "open");
-  assert.match(await sale("end", "laces/2"), /^sale laces\/2 is ended/);
-  assert.match(await sale("list"), /^STATUS .* NAME\nended .* laces\/2\n$/);
+  assert.match(await runSaleCommand("pace", "laces/2", "--pacing", "total"), /^pacing +by the total stock$/m);
+  assert.match(await runSaleCommand("pause", "laces/2"), /^sale laces\/2 is paused/);
+  assert.equal(JSON.parse(await runSaleCommand("resume", "laces/2", "--json")).status, "open");
+  assert.match(await runSaleCommand("end", "laces/2"), /^sale laces\/2 is ended/);
+  assert.match(await runSaleCommand("list"), /^STATUS .* NAME\nended .* laces\/2\n$/);
 });
 
 test("`bazaar sale` and `bazaar rehearse` refuse invalid arguments, and say how to correct them", async (t) => {
@@ -77,7 +77,16 @@ test("`bazaar rehearse` simulates a scheduled sale on a copy of the running mark
       body: { maxPerCustomer: 1, availableFrom: tomorrow },
     }),
   );
-  await sale("create", "drop", "--product", "Air", "--opens-at", tomorrow, "--admission-seconds", "10");
+  await runSaleCommand(
+    "create",
+    "drop",
+    "--product",
+    "Air",
+    "--opens-at",
+    tomorrow,
+    "--admission-seconds",
+    "10",
+  );
   const feed = async (): Promise<unknown> => dataOf(await call(`${url}/changes`));
   const before = await feed();
 
@@ -106,7 +115,7 @@ test("`bazaar rehearse` simulates a scheduled sale on a copy of the running mark
 
 test("`restore --check` lists the sale that a restore would pause, and the command that resumes it", async () => {
   const file = market().file("backup");
-  await succeed(market(), "backup", file);
+  await runSuccessfully(market(), "backup", file);
   assert.match((await bazaar("restore", file, "--check")).stdout, /^sales +drop; .*`sale resume NAME`$/m);
 });
 
@@ -120,11 +129,22 @@ test("rehearsing a stopped market leaves its files unchanged, and Ctrl-C removes
       .map(({ parentPath, name }) => `${name} ${hash("sha256", readFileSync(join(parentPath, name)))}`);
   const before = contents();
   const temporary = temporaryDirectory(t);
-  const words = [entry, "rehearse", "--data", data, "--orders", "1", "--frontends", "1", "--catalogs", "0"];
+  const words = [
+    bazaarScriptPath,
+    "rehearse",
+    "--data",
+    data,
+    "--orders",
+    "1",
+    "--frontends",
+    "1",
+    "--catalogs",
+    "0",
+  ];
   const child = spawn(process.execPath, words, { env: { ...process.env, TMPDIR: temporary } });
   t.after(() => child.kill());
-  const output = outputOf(child);
-  const ended = exitOf(child);
+  const output = collectOutput(child);
+  const ended = waitForExit(child);
   await eventually("the rehearsal to begin", () => /2,000 buyers for 16 units/.test(output.stderr), 60_000);
   child.kill("SIGINT");
   const { code, stderr } = await ended;

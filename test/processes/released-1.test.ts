@@ -11,21 +11,21 @@ import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { startMarket } from "./market.test-support.ts";
-import { emptyDirectory, shortLog } from "./recovery.test-support.ts";
+import { emptyDirectory, shortLogOptions } from "./recovery.test-support.ts";
 import {
-  adoptsNewestRules,
-  agree,
-  answersAsReleased,
+  assertRecordedReplies,
+  assertReplicasAgree,
   releasedFile,
-  rulesOf,
-  unpack,
+  replicaRulesVersions,
+  unpackReleasedData,
+  waitForNewestRules,
 } from "./released.test-support.ts";
 
 /**
  * Returns the rows of a CSV text, reduced to the `wanted` columns. Splitting at commas is enough, because this market's
  * values need no quoting.
  */
-function columnsOf(csv: string, wanted: readonly string[]): readonly string[] {
+function selectCsvColumns(csv: string, wanted: readonly string[]): readonly string[] {
   const [header = "", ...rows] = csv.trimEnd().split("\r\n");
   const places = wanted.map((name) => header.split(",").indexOf(name));
   return rows.map((row) => {
@@ -34,15 +34,15 @@ function columnsOf(csv: string, wanted: readonly string[]): readonly string[] {
   });
 }
 
-async function exportsAsReleased(market: Market, name: string): Promise<void> {
+async function assertExportMatchesRelease(market: Market, name: string): Promise<void> {
   const expected = gunzipSync(readFileSync(releasedFile(1, "orders.csv.gz"))).toString();
   const columns = expected.slice(0, expected.indexOf("\r\n")).split(",");
   const { stdout, stderr } = await market.run("export", name);
-  assert.deepEqual(columnsOf(stdout, columns), columnsOf(expected, columns), stderr);
+  assert.deepEqual(selectCsvColumns(stdout, columns), selectCsvColumns(expected, columns), stderr);
 }
 
 /** Forces log compaction by sending large orders. They are refused, so the stock and the orders do not change. */
-async function outgrow(market: Market): Promise<void> {
+async function forceLogCompaction(market: Market): Promise<void> {
   const lines = Array.from({ length: 100 }, (_, i) => ({ name: `${i}`.padEnd(128, "鰯"), quantity: 1 }));
   const others = ["order-1", "order-3"].map((name) => join(market.replicaDirectory(name), "log"));
   while (others.some((log) => readdirSync(log).includes("segment-00000001.wal"))) {
@@ -79,10 +79,10 @@ async function useLaterFeatures(market: Market): Promise<void> {
 test("a data directory written by the first release can still be opened, and gives the replies recorded then", async (t) => {
   const held = { release: (): void => undefined };
   const market = await startMarket(t, {
-    ...shortLog,
+    ...shortLogOptions,
     catalogs: 1,
     prepare: (data) => {
-      unpack(1, data);
+      unpackReleasedData(1, data);
       // Lock one replica's directory so that it cannot start. The market then does not know which rules versions that
       // replica supports, and cannot upgrade.
       Object.assign(held, lockDirectory(join(data, "order-1")));
@@ -93,9 +93,9 @@ test("a data directory written by the first release can still be opened, and giv
   await t.test(
     "the first release's data gives its recorded replies under its original rules version",
     async () => {
-      assert.deepEqual(await rulesOf(market), [1, 1]);
-      await answersAsReleased(market, 1);
-      assert.deepEqual(await rulesOf(market), [1, 1]);
+      assert.deepEqual(await replicaRulesVersions(market), [1, 1]);
+      await assertRecordedReplies(market, 1);
+      assert.deepEqual(await replicaRulesVersions(market), [1, 1]);
     },
   );
 
@@ -104,38 +104,38 @@ test("a data directory written by the first release can still be opened, and giv
     async () => {
       held.release();
       await market.start("order-1");
-      await adoptsNewestRules(market);
-      await answersAsReleased(market, 1);
-      await exportsAsReleased(market, "order-1");
-      await agree(market);
+      await waitForNewestRules(market);
+      await assertRecordedReplies(market, 1);
+      await assertExportMatchesRelease(market, "order-1");
+      await assertReplicasAgree(market);
     },
   );
 
   await t.test(
     "a replica that rebuilds its database from the first release's log exports the same orders as that release",
     async () => {
-      await market.hold("order-2");
+      await market.killAndKeepDown("order-2");
       const directory = market.replicaDirectory("order-2");
       for (const name of readdirSync(directory)) {
         if (name.startsWith("orders.sqlite")) rmSync(join(directory, name));
       }
       await market.start("order-2");
-      await agree(market);
-      assert.deepEqual(timeline.of("order-2", "snapshot-installed"), []);
-      await exportsAsReleased(market, "order-2");
+      await assertReplicasAgree(market);
+      assert.deepEqual(timeline.eventsOfKind("order-2", "snapshot-installed"), []);
+      await assertExportMatchesRelease(market, "order-2");
     },
   );
 
   await t.test(
     "a replica that lost all data and copied another replica's state exports the same orders as the first release",
     async () => {
-      await market.hold("order-2");
-      await outgrow(market);
+      await market.killAndKeepDown("order-2");
+      await forceLogCompaction(market);
       emptyDirectory(market.replicaDirectory("order-2"));
       await market.start("order-2");
-      await agree(market);
-      assert.notDeepEqual(timeline.of("order-2", "snapshot-installed"), []);
-      await exportsAsReleased(market, "order-2");
+      await assertReplicasAgree(market);
+      assert.notDeepEqual(timeline.eventsOfKind("order-2", "snapshot-installed"), []);
+      await assertExportMatchesRelease(market, "order-2");
     },
   );
 
@@ -144,8 +144,8 @@ test("a data directory written by the first release can still be opened, and giv
     async () => {
       await market.stop();
       await market.up();
-      await answersAsReleased(market, 1);
-      await agree(market);
+      await assertRecordedReplies(market, 1);
+      await assertReplicasAgree(market);
     },
   );
 
@@ -153,7 +153,7 @@ test("a data directory written by the first release can still be opened, and giv
     "features of later releases, such as holds and returns, work on data upgraded from the first release",
     async () => {
       await useLaterFeatures(market);
-      await agree(market);
+      await assertReplicasAgree(market);
       const { stdout } = await market.run("export", "order-1");
       assert.doesNotMatch(stdout, /c-7|basket-17/);
     },

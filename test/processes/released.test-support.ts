@@ -12,12 +12,12 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { latestRules } from "../../src/app/schema.ts";
 
 /** The suffix of a `format-` folder in test/released. */
-export type Format = number | `${number}-${string}`;
+export type ReleasedFormat = number | `${number}-${string}`;
 
-export const releasedFile = (format: Format, name: string): string =>
+export const releasedFile = (format: ReleasedFormat, name: string): string =>
   fileURLToPath(new URL(`../released/format-${format}/${name}`, import.meta.url));
 
-export function unpack(format: Format, data: string, name = "data.tar.gz"): void {
+export function unpackReleasedData(format: ReleasedFormat, data: string, name = "data.tar.gz"): void {
   mkdirSync(data);
   const archive = releasedFile(format, name);
   execFileSync("tar", ["-xzf", archive, "-C", data, "--strip-components=1", "--no-same-owner"]);
@@ -37,7 +37,7 @@ interface ReleasedPage {
   readonly next?: string;
 }
 
-function readCalls(format: Format): readonly RecordedCall[] {
+function readCalls(format: ReleasedFormat): readonly RecordedCall[] {
   const file: unknown = JSON.parse(readFileSync(releasedFile(format, "expected.json"), "utf8"));
   return Object.values(file as object)
     .filter(Array.isArray)
@@ -91,7 +91,7 @@ async function assertSearch(url: string, expected: ReleasedPage): Promise<void> 
   assert.deepEqual(pickExpectedFields(expected.data, orders), expected.data, url);
 }
 
-export async function answersAsReleased({ url }: Market, format: Format): Promise<void> {
+export async function assertRecordedReplies({ url }: Market, format: ReleasedFormat): Promise<void> {
   const calls = readCalls(format);
   assert.ok(calls.length > 30);
   for (const { method, path, body, key, status, reply } of calls) {
@@ -113,19 +113,19 @@ export async function answersAsReleased({ url }: Market, format: Format): Promis
 }
 
 /** Returns the rules version in force on each replica. */
-export async function rulesOf(market: Market): Promise<readonly (number | undefined)[]> {
+export async function replicaRulesVersions(market: Market): Promise<readonly (number | undefined)[]> {
   const { processes } = await market.status();
   return processes.filter(({ role, up }) => role === "order" && up).map(({ rules }) => rules);
 }
 
-export async function agree(market: Market): Promise<void> {
+export async function assertReplicasAgree(market: Market): Promise<void> {
   await market.untilHealthy();
-  assert.equal(await market.differences("--deep"), "");
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
 }
 
-export async function adoptsNewestRules(market: Market): Promise<void> {
+export async function waitForNewestRules(market: Market): Promise<void> {
   await eventually("the newest rules", async () => {
-    const rules = await rulesOf(market);
+    const rules = await replicaRulesVersions(market);
     return rules.length === 3 && rules.every((version) => version === latestRules);
   });
 }

@@ -12,22 +12,22 @@ import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { featureMetrics } from "../../src/api/routes/index.ts";
-import { flagsOf } from "../../src/cli/arguments/parse.ts";
+import { acceptedFlags } from "../../src/cli/arguments/parse.ts";
 import * as client from "../../src/client/index.ts";
 import { metricFamilies } from "../../src/protocol/metrics.ts";
 import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
 import {
-  adoptsNewestRules,
-  agree,
-  answersAsReleased,
-  type Format,
+  assertRecordedReplies,
+  assertReplicasAgree,
+  type ReleasedFormat,
   releasedFile,
-  rulesOf,
-  unpack,
+  replicaRulesVersions,
+  unpackReleasedData,
+  waitForNewestRules,
 } from "./released.test-support.ts";
 
-async function restored(t: TestContext, backup: string): Promise<Market> {
+async function restoreAndStartMarket(t: TestContext, backup: string): Promise<Market> {
   const { code, stderr } = await bazaar("restore", backup, "--data", `${backup}.restored`, "--orders", "1");
   assert.equal(code, 0, stderr);
   return await startMarket(t, {
@@ -36,13 +36,17 @@ async function restored(t: TestContext, backup: string): Promise<Market> {
   });
 }
 
-async function opensWhole(t: TestContext, format: Format, rules: number): Promise<void> {
+async function testReleasedDataDirectory(
+  t: TestContext,
+  format: ReleasedFormat,
+  rules: number,
+): Promise<void> {
   const held = { release: (): void => undefined };
   const market = await startMarket(t, {
     // Start a catalog process only in the full test run. released-1.test.ts covers catalogs in every run.
     catalogs: isFullDepth ? 1 : 0,
     prepare: (data) => {
-      unpack(format, data);
+      unpackReleasedData(format, data);
       // Lock one replica's directory so that it cannot start. The market then does not know which rules versions that
       // replica supports, and cannot upgrade.
       Object.assign(held, lockDirectory(join(data, "order-1")));
@@ -52,8 +56,8 @@ async function opensWhole(t: TestContext, format: Format, rules: number): Promis
   await t.test(
     "a released version's data gives its recorded replies under its original rules version",
     async () => {
-      await answersAsReleased(market, format);
-      assert.deepEqual(await rulesOf(market), [rules, rules]);
+      await assertRecordedReplies(market, format);
+      assert.deepEqual(await replicaRulesVersions(market), [rules, rules]);
     },
   );
 
@@ -63,9 +67,9 @@ async function opensWhole(t: TestContext, format: Format, rules: number): Promis
       rmSync(join(market.replicaDirectory("order-1"), "orders.sqlite"));
       held.release();
       await market.start("order-1");
-      await adoptsNewestRules(market);
-      await answersAsReleased(market, format);
-      await agree(market);
+      await waitForNewestRules(market);
+      await assertRecordedReplies(market, format);
+      await assertReplicasAgree(market);
       assert.equal((await market.run("log", "show", "order-1", "--last", "1")).code, 0);
     },
   );
@@ -93,7 +97,7 @@ async function opensWhole(t: TestContext, format: Format, rules: number): Promis
         }),
         ...Object.entries<string[]>(surface.verbs).flatMap(([subcommand, flags]) =>
           flags
-            .filter((flag) => flagsOf(subcommand)[flag.slice(2)] === undefined)
+            .filter((flag) => acceptedFlags(subcommand)[flag.slice(2)] === undefined)
             .map((flag) => `${subcommand} ${flag}`),
         ),
         ...surface.metrics.filter((name: string) => !(name in metricFamilies || name in featureMetrics)),
@@ -117,7 +121,7 @@ for (const { format, rules } of [
   // "7-stocks" archive.
   if (format === "7-stocks" && !isFullDepth) continue;
   test(`a data directory written in the released format ${format} can still be opened, and gives its recorded replies`, (t) =>
-    opensWhole(t, format, rules));
+    testReleasedDataDirectory(t, format, rules));
 }
 
 // The standard test run restores only format 2 here. The archive tests below cover the later formats, because an
@@ -126,19 +130,19 @@ for (const format of isFullDepth ? ([2, 6, 7, "7-stocks", 8] as const) : [2]) {
   test(`a market restored from a backup in the released format ${format} gives its recorded replies`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
     writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));
-    const market = await restored(t, backup);
-    await answersAsReleased(market, format);
-    await agree(market);
+    const market = await restoreAndStartMarket(t, backup);
+    await assertRecordedReplies(market, format);
+    await assertReplicasAgree(market);
   });
 }
 
 for (const format of isFullDepth ? ([6, 7, "7-stocks", 8] as const) : ([6, "7-stocks", 8] as const)) {
   test(`a market restored from an archive in the released format ${format} gives its recorded replies`, async (t) => {
     const archive = join(temporaryDirectory(t), "archive");
-    unpack(format, archive, "archive.tar.gz");
-    const market = await restored(t, archive);
-    await answersAsReleased(market, format);
-    await agree(market);
+    unpackReleasedData(format, archive, "archive.tar.gz");
+    const market = await restoreAndStartMarket(t, archive);
+    await assertRecordedReplies(market, format);
+    await assertReplicasAgree(market);
   });
 }
 
@@ -148,12 +152,12 @@ for (const format of isFullDepth ? ([1, 2, 6, 7, "7-stocks", 8] as const) : [1])
       string,
       string,
     ];
-    unpack(format, data);
+    unpackReleasedData(format, data);
     const database = () => readFileSync(join(data, "order-2", "orders.sqlite"));
     const before = database();
     const { code, stderr } = await bazaar("backup", backup, "--from", "order-2", "--data", data);
     assert.equal(code, 0, stderr);
     assert.ok(database().equals(before));
-    await answersAsReleased(await restored(t, backup), format);
+    await assertRecordedReplies(await restoreAndStartMarket(t, backup), format);
   });
 }

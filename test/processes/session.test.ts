@@ -8,14 +8,14 @@ import { badRequests, sendBadRequest } from "./bad-requests.test-support.ts";
 import { shareMarket } from "./market.test-support.ts";
 import { root } from "./terminal.test-support.ts";
 
-const theMarket = shareMarket({ orders: 1, catalogs: 1 });
+const sharedMarket = shareMarket({ orders: 1, catalogs: 1 });
 
-function errorOf({ body }: Pick<Answer, "body">): Readonly<Record<string, unknown>> {
+function parseErrorBody({ body }: Pick<Answer, "body">): Readonly<Record<string, unknown>> {
   return (JSON.parse(body) as { error: Readonly<Record<string, unknown>> }).error;
 }
 
 test("lookups, orders and order queries work; an unknown item gives 404, and too little stock 409", async () => {
-  const { url } = theMarket();
+  const { url } = sharedMarket();
   const fish = await call(`${url}/stocks/FishCo`);
   const { id, quantity, volume, unitsSold, ...facts } = dataOf(fish);
   assert.deepEqual(facts, { name: "FishCo", price: 17.99, priceMinor: 1799, currency: "USD", held: 0 });
@@ -49,49 +49,49 @@ test("lookups, orders and order queries work; an unknown item gives 404, and too
 
   const unknown = await call(`${url}/stocks/NoCo`);
   assert.equal(unknown.status, 404);
-  assert.equal(errorOf(unknown).reason, "item-not-found");
+  assert.equal(parseErrorBody(unknown).reason, "item-not-found");
   const missing = await call(`${url}/orders/1`);
   assert.equal(missing.status, 404);
-  assert.equal(errorOf(missing).reason, "order-not-found");
+  assert.equal(parseErrorBody(missing).reason, "order-not-found");
   const tooMany = await call(`${url}/orders`, { body: { name: "FishCo", quantity: 998 } });
   assert.equal(tooMany.status, 409);
-  const { code, reason, available } = errorOf(tooMany);
+  const { code, reason, available } = parseErrorBody(tooMany);
   assert.deepEqual([code, reason, available], [409, "insufficient-stock", 997]);
   assert.equal(dataOf(await call(`${url}/stocks/FishCo`)).quantity, 997);
 });
 
 /** Captures the items, the orders and the process ids, so that a test can check that nothing changed or crashed. */
-async function effects(): Promise<unknown> {
-  const { url } = theMarket();
+async function captureMarketState(): Promise<unknown> {
+  const { url } = sharedMarket();
   const shown = await Promise.all(
     ["stocks", "orders"].map(async (path) => (await call(`${url}/${path}`)).body),
   );
-  const { processes } = await theMarket().untilHealthy();
+  const { processes } = await sharedMarket().untilHealthy();
   return [shown, processes.map(({ name, pid, restarts, orders }) => ({ name, pid, restarts, orders }))];
 }
 
 test("bad requests are refused with a reason, change nothing and crash nothing", async (t) => {
-  const before = await effects();
+  const before = await captureMarketState();
   for (const request of badRequests) {
     await t.test(request.name, async () => {
-      const reply = await sendBadRequest(theMarket().port, request);
+      const reply = await sendBadRequest(sharedMarket().port, request);
       const status = Number(/^HTTP\/1\.1 (4\d\d) /.exec(reply)?.[1]);
       assert.ok(
         request.statuses.includes(status),
         `the reply begins: ${JSON.stringify(reply.slice(0, 400))}`,
       );
       if (request.method === "HEAD") return;
-      const error = errorOf({ body: reply.slice(reply.indexOf("\r\n\r\n")) });
+      const error = parseErrorBody({ body: reply.slice(reply.indexOf("\r\n\r\n")) });
       assert.equal(error.code, status);
       assert.match(String(error.reason), /^[a-z]+(-[a-z]+)*$/);
       assert.match(String(error.message), /.{10}/);
     });
   }
-  assert.deepEqual(await effects(), before);
+  assert.deepEqual(await captureMarketState(), before);
 });
 
 test("run through npx, `status --json` and `export` print only their data on standard output", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   const order = { name: "FishCo", quantity: 2, customer: "=1+1", reference: "Käse" };
   const placed = dataOf(await call(`${market.url}/orders`, { body: order }));
   const npx = async (...words: string[]): Promise<string> => {
@@ -110,7 +110,7 @@ test("run through npx, `status --json` and `export` print only their data on sta
 });
 
 test("a restart keeps stock, orders and stored replies, and order numbers continue", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   const { url } = market;
   const first = await call(`${url}/orders`, { body: { name: "BoarCo", quantity: 2 }, key: "kept" });
   const refused = await call(`${url}/orders`, { body: { name: "BoarCo", quantity: 999 }, key: "refused" });
@@ -131,5 +131,5 @@ test("a restart keeps stock, orders and stored replies, and order numbers contin
   assert.deepEqual([refusedAgain.status, refusedAgain.body], [409, refused.body]);
   const next = await call(`${url}/orders`, { body: { name: "BoarCo", quantity: 2 } });
   assert.equal(dataOf(next).order_number, Number(dataOf(first).order_number) + 1);
-  assert.equal(await market.differences("--deep"), "");
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
 });

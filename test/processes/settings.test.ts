@@ -6,10 +6,22 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Market } from "../../lab/harness/market.ts";
-import { type CommandResult, entry, exitOf, ownEnvironment } from "../../lab/harness/processes.ts";
+import {
+  bazaarScriptPath,
+  type CommandResult,
+  environmentWithoutBazaarSettings,
+  waitForExit,
+} from "../../lab/harness/processes.ts";
 
-function run(variables: NodeJS.ProcessEnv, ...words: readonly string[]): Promise<CommandResult> {
-  return exitOf(spawn(process.execPath, [entry, ...words], { env: { ...ownEnvironment(), ...variables } }));
+function runBazaarWithEnvironment(
+  variables: NodeJS.ProcessEnv,
+  ...words: readonly string[]
+): Promise<CommandResult> {
+  return waitForExit(
+    spawn(process.execPath, [bazaarScriptPath, ...words], {
+      env: { ...environmentWithoutBazaarSettings(), ...variables },
+    }),
+  );
 }
 
 test("a market takes settings and secrets from files, and `bazaar config` shows each value with its source", async (t) => {
@@ -42,13 +54,15 @@ test("a market takes settings and secrets from files, and `bazaar config` shows 
     assert.doesNotMatch(readFileSync(path, "utf8"), /sesame/, path);
 
   const shell = { BAZAAR_DATA: market.data, BAZAAR_CATALOGS: "7" };
-  const { running, settings } = JSON.parse((await run(shell, "config", "--json")).stdout);
+  const { running, settings } = JSON.parse(
+    (await runBazaarWithEnvironment(shell, "config", "--json")).stdout,
+  );
   assert.equal(running, true);
   assert.deepEqual(settings.catalogs, { value: 0, source: "variable", origin: "BAZAAR_CATALOGS" });
   assert.deepEqual(settings.BAZAAR_TOKEN, { value: "(hidden)", source: "file", origin: secret });
   assert.deepEqual(settings.market, { value: "toys", source: "file", origin: `${config}, line 1` });
 
-  const next = await run({ ...shell, BAZAAR_ORDERS: "3" }, "config", "--next");
+  const next = await runBazaarWithEnvironment({ ...shell, BAZAAR_ORDERS: "3" }, "config", "--next");
   assert.match(next.stdout, /^catalogs +7 +variable BAZAAR_CATALOGS$/m);
   assert.match(next.stdout, /^market +toys +stored with the data$/m);
   assert.match(next.stderr, /it has 1 order replicas.*--orders is set by BAZAAR_ORDERS/s);

@@ -3,25 +3,31 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, dataOf, seriesOf } from "../../lab/harness/http.ts";
+import { call, dataOf, metricByProcess } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/lib/certificate.test-support.ts";
 import { backdateArchive } from "./archive.test-support.ts";
-import { callSecurely, shopName } from "./https.test-support.ts";
-import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import { callOverHttps, shopHostname } from "./https.test-support.ts";
+import { runSuccessfully, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-const words = ["--standalone"];
-const stock = 1_000_000;
-const definition = { name: "shop", resource: "items", items: [{ name: "Mug", price: 5, quantity: stock }] };
-const mug = { name: "Mug", quantity: 1 };
+const standaloneFlags = ["--standalone"];
+const initialStock = 1_000_000;
+const definition = {
+  name: "shop",
+  resource: "items",
+  items: [{ name: "Mug", price: 5, quantity: initialStock }],
+};
+const oneMugOrder = { name: "Mug", quantity: 1 };
 
 test("a standalone market keeps its orders through kill -9, grows to three replicas, and shrinks again", async (t) => {
-  const market = await startMarket(t, { definition, words });
-  const order = (key: string) => call(`${market.url}/orders`, { body: { ...mug, reference: key }, key });
-  const sold = async () => stock - Number(dataOf(await call(`${market.url}/items/Mug`)).quantity);
+  const market = await startMarket(t, { definition, words: standaloneFlags });
+  const order = (key: string) =>
+    call(`${market.url}/orders`, { body: { ...oneMugOrder, reference: key }, key });
+  const sold = async () => initialStock - Number(dataOf(await call(`${market.url}/items/Mug`)).quantity);
   assert.deepEqual(market.pidsSeen, [market.supervisor.pid]);
-  assert.equal((await seriesOf(market.url, "process_resident_memory_bytes")).size, 1);
-  for (const text of [market.said, (await market.run("status")).stdout]) assert.match(text, /no failover/);
+  assert.equal((await metricByProcess(market.url, "process_resident_memory_bytes")).size, 1);
+  for (const text of [market.supervisorOutput, (await market.run("status")).stdout])
+    assert.match(text, /no failover/);
   await assert.rejects(market.ask({ verb: "pause", name: "leader" }), /without --standalone/);
   await assert.rejects(market.ask({ verb: "member-add" }), /without --standalone/);
 
@@ -45,35 +51,35 @@ test("a standalone market keeps its orders through kill -9, grows to three repli
     if (acknowledged.has(key)) assert.deepEqual(repeated, acknowledged.get(key));
   }
   assert.equal(await sold(), keys.length);
-  await succeed(market, "down");
+  await runSuccessfully(market, "down");
   assert.equal(await market.exited, 0);
 
   await market.up({ catalogs: 0 });
-  for (let i = 0; i < 2; i++) await succeed(market, "member", "add");
-  assert.equal(await market.differences("--deep"), "");
-  await market.hold("order-1");
+  for (let i = 0; i < 2; i++) await runSuccessfully(market, "member", "add");
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
+  await market.killAndKeepDown("order-1");
   await eventually("an order without the first replica", async () => (await order("grown")).status === 200);
   await market.stop();
-  await assert.rejects(market.up({ words }), /exited with 2/);
+  await assert.rejects(market.up({ words: standaloneFlags }), /exited with 2/);
   await market.exited;
-  assert.match(market.said, /has 3 order replicas.*member remove/s);
+  assert.match(market.supervisorOutput, /has 3 order replicas.*member remove/s);
 
   await market.up({ catalogs: 0 });
   for (const name of ["order-1", "order-2"]) {
     await market.untilHealthy();
-    await succeed(market, "member", "remove", name);
+    await runSuccessfully(market, "member", "remove", name);
   }
   await market.stop();
-  await market.up({ words });
+  await market.up({ words: standaloneFlags });
   assert.equal(await sold(), keys.length + 1);
 });
 
 test("a standalone market serves TLS, answers subcommands, and can be restored from its archive", {
   skip,
 }, async (t) => {
-  const { cert, key } = makeCertificate(t, shopName);
+  const { cert, key } = makeCertificate(t, shopHostname);
   const archive = temporaryDirectory(t);
-  const archived = [...words, "--archive", archive];
+  const archived = [...standaloneFlags, "--archive", archive];
   const market = await startMarket(t, {
     definition,
     words: [...archived, "--tls-cert", cert, "--tls-key", key],
@@ -85,7 +91,7 @@ test("a standalone market serves TLS, answers subcommands, and can be restored f
   );
   const request = { ca: readFileSync(cert), headers: { "content-type": "application/json" } };
   assert.equal(
-    (await callSecurely(`${market.url}/orders`, { ...request, body: JSON.stringify(mug) })).status,
+    (await callOverHttps(`${market.url}/orders`, { ...request, body: JSON.stringify(oneMugOrder) })).status,
     200,
   );
   assert.match((await market.run("export", "orders")).stdout, /Mug/);
@@ -95,22 +101,22 @@ test("a standalone market serves TLS, answers subcommands, and can be restored f
   // stopped.
   backdateArchive(archive, 68_000);
   const restored = await startMarket(t, { definition, words: [...archived, "--auto-restore"] });
-  assert.equal(dataOf(await call(`${restored.url}/items/Mug`)).quantity, stock - 1);
+  assert.equal(dataOf(await call(`${restored.url}/items/Mug`)).quantity, initialStock - 1);
 });
 
 test("a standalone market that crashes twice on the same log entry explains what to do, and resumes with a fixed version", async (t) => {
   const bug = { NODE_OPTIONS: `--import ${new URL("throwing-order.test-support.ts", import.meta.url)}` };
-  const market = await startMarket(t, { definition, words, environment: bug });
-  const poison = { body: { ...mug, reference: "poison" }, key: "poison" };
-  dataOf(await call(`${market.url}/orders`, { body: mug }));
+  const market = await startMarket(t, { definition, words: standaloneFlags, environment: bug });
+  const poison = { body: { ...oneMugOrder, reference: "poison" }, key: "poison" };
+  dataOf(await call(`${market.url}/orders`, { body: oneMugOrder }));
   await assert.rejects(call(`${market.url}/orders`, poison));
   assert.equal(await market.exited, 1);
   assert.match(readFileSync(join(market.data, "logs", "order-1.log"), "utf8"), /a planted bug/);
   for (const expected of [/fatal: .*a planted bug/, /crashed repeatedly.*Install a fixed version/s]) {
     await assert.rejects(market.up(), /exited with 1/);
     await market.exited;
-    assert.match(market.said, expected);
+    assert.match(market.supervisorOutput, expected);
   }
-  await market.up({ words });
-  assert.equal(dataOf(await call(`${market.url}/items/Mug`)).quantity, stock - 2);
+  await market.up({ words: standaloneFlags });
+  assert.equal(dataOf(await call(`${market.url}/items/Mug`)).quantity, initialStock - 2);
 });

@@ -6,34 +6,38 @@ import { test } from "node:test";
 import { present } from "../../src/lib/assert.ts";
 import { root, Terminal } from "./terminal.test-support.ts";
 
-const page = readFileSync(join(root, "docs/stock.md"), "utf8");
+const guideText = readFileSync(join(root, "docs/stock.md"), "utf8");
 
 /** Each `sh` code block of the guide, with the output that the guide shows for it. */
-const blocks = Array.from(
-  page.matchAll(/^```sh\n(.*?)\n```\n(?:\n```text\n(.*?)\n```$)?/gms),
+const commandBlocks = Array.from(
+  guideText.matchAll(/^```sh\n(.*?)\n```\n(?:\n```text\n(.*?)\n```$)?/gms),
   ([, commands = "", shown]) => ({ commands, shown }),
 );
 
 const withoutSpaces = (text: string): string => text.replace(/\s/g, "");
 
-function patternOf(shown: string): RegExp {
+function expectedOutputPattern(shown: string): RegExp {
   const parts = withoutSpaces(shown).split("…");
   return new RegExp(`^${parts.map((part) => part.replace(/[[\]{}.]/g, "\\$&")).join(".*")}$`);
 }
 
 test("the commands in docs/stock.md give the replies that the guide shows", async (t) => {
-  const [start, abbreviation, ...steps] = blocks;
-  assert.equal(steps.length, page.split("```text").length - 1);
+  const [start, abbreviation, ...steps] = commandBlocks;
+  assert.equal(steps.length, guideText.split("```text").length - 1);
   const terminal = new Terminal();
   t.after(() => terminal.close());
-  const { url } = await terminal.start(`${start?.commands} -- --port 0`);
+  const { url } = await terminal.startMarket(`${start?.commands} -- --port 0`);
   const api = present(abbreviation, "the abbreviation").commands.replace("http://127.0.0.1:8000", url);
   let hold = "";
   for (const { commands, shown } of steps) {
     const replies = (await terminal.run(`${api}\nHOLD=${hold}\n${commands}`)).trimEnd().split("\n");
     const last = present(replies.pop(), "a reply");
     for (const reply of replies) assert.match(reply, /^{"data":/, commands);
-    assert.match(withoutSpaces(last), patternOf(present(shown, "an output")), `${commands}\n${last}`);
+    assert.match(
+      withoutSpaces(last),
+      expectedOutputPattern(present(shown, "an output")),
+      `${commands}\n${last}`,
+    );
     hold = /^{"data":{"id":"(\w+)"/.exec(last)?.[1] ?? hold;
   }
 });

@@ -11,16 +11,16 @@ import { bazaar } from "../../lab/harness/processes.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import type { Change, Hold, Item } from "../../src/client/types.ts";
 import { present } from "../../src/lib/assert.ts";
-import { cleanUp, isFullDepth, shareMarket, startMarket, succeed } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, runSuccessfully, shareMarket, startMarket } from "./market.test-support.ts";
 
 const hallSeats = isFullDepth ? 1_000 : 200;
 const earlyTickets = isFullDepth ? 120 : 24;
-const buyers = isFullDepth ? 300 : 60;
-const seatsOf = { Early: 1, Regular: 1, Family: 4 } as const;
-type Ticket = keyof typeof seatsOf;
-const tickets = Object.keys(seatsOf) as Ticket[];
+const buyersPerWave = isFullDepth ? 300 : 60;
+const seatsPerTicket = { Early: 1, Regular: 1, Family: 4 } as const;
+type TicketType = keyof typeof seatsPerTicket;
+const ticketTypes = Object.keys(seatsPerTicket) as TicketType[];
 
-const shoe = (size: string) => ({
+const shoeVariant = (size: string) => ({
   ...{ name: `Air ${size}`, price: 120, product: "Air", options: { size } },
   locations: [
     { name: "north", quantity: 1 },
@@ -36,14 +36,14 @@ const definition = {
   products: [{ name: "Air", maxPerCustomer: 2 }],
   items: [
     { name: "Hall", price: 0, quantity: hallSeats, retired: true },
-    ...tickets.map((name) => ({
-      ...{ name, price: 20, product: "Concert", uses: [{ name: "Hall", units: seatsOf[name] }] },
+    ...ticketTypes.map((name) => ({
+      ...{ name, price: 20, product: "Concert", uses: [{ name: "Hall", units: seatsPerTicket[name] }] },
       ...(name === "Early" && { quantity: earlyTickets }),
     })),
-    shoe("42"),
+    shoeVariant("42"),
     { name: "Tea", price: 6, quantity: 20 },
     ...Array.from({ length: 1_000 }, (_, i) => ({ name: `Item ${i}.`, price: 1, quantity: 1 })),
-    shoe("43"),
+    shoeVariant("43"),
     { name: "Cup", price: 9, quantity: 5 },
     { name: "Box", price: 19, uses: [{ name: "Tea", units: 2 }, { name: "Cup" }] },
   ],
@@ -51,27 +51,27 @@ const definition = {
 
 const market = shareMarket({ frontends: 2, catalogs: 1, definition });
 
-function connect(t: TestContext, url: string): BazaarClient {
+function createClient(t: TestContext, url: string): BazaarClient {
   const client = new BazaarClient({ url, deadlineMs: 120_000 });
   cleanUp(t, () => client.close());
   return client;
 }
 
-async function itemOf(client: BazaarClient, name: string): Promise<Item> {
+async function fetchItem(client: BazaarClient, name: string): Promise<Item> {
   const result = await client.item(name);
   assert.ok(result.kind === "found", name);
   return result.item;
 }
 
 /** Computes how many units of each item can still be bought, given the tickets sold so far. */
-function leftAfter(sold: Readonly<Record<Ticket, number>>): Readonly<Record<string, number>> {
-  const seats = tickets.reduce((left, ticket) => left - sold[ticket] * seatsOf[ticket], hallSeats);
+function remainingStock(sold: Readonly<Record<TicketType, number>>): Readonly<Record<string, number>> {
+  const seats = ticketTypes.reduce((left, ticket) => left - sold[ticket] * seatsPerTicket[ticket], hallSeats);
   const early = Math.min(seats, earlyTickets - sold.Early);
-  return { Hall: seats, Early: early, Regular: seats, Family: Math.floor(seats / seatsOf.Family) };
+  return { Hall: seats, Early: early, Regular: seats, Family: Math.floor(seats / seatsPerTicket.Family) };
 }
 
 test("three ticket types that share one hall sell exactly its capacity, with no stale read, while two leaders are killed", async (t) => {
-  const clients = (await market().frontendUrls()).map((url) => connect(t, url));
+  const clients = (await market().frontendUrls()).map((url) => createClient(t, url));
   const clientOf = (i: number): BazaarClient => present(clients[i % 2], "a front-end");
   /**
    * Tickets in acknowledged orders and holds. None is ever returned, so a later read that shows more than the rest is
@@ -81,10 +81,10 @@ test("three ticket types that share one hall sell exactly its capacity, with no 
   const stale: string[] = [];
   let cached = 0;
 
-  const views = [...tickets, {}, { product: "Concert" }];
+  const views = [...ticketTypes, {}, { product: "Concert" }];
   const read = async (client: BazaarClient, turn: number): Promise<void> => {
     const view = present(views[turn % views.length], "a view");
-    const left = leftAfter(sold);
+    const left = remainingStock(sold);
     const result = typeof view === "string" ? await client.item(view) : await client.items(view);
     const items =
       "items" in result ? result.items : "item" in result ? [result.item] : assert.fail("missing");
@@ -98,7 +98,7 @@ test("three ticket types that share one hall sell exactly its capacity, with no 
 
   const buy = async (buyer: number): Promise<void> => {
     const client = clientOf(buyer);
-    const name = present(tickets[buyer % 3], "a ticket");
+    const name = present(ticketTypes[buyer % 3], "a ticket");
     const wish = { name, quantity: 1, customer: `buyer ${buyer}` };
     const result = buyer % 4 < 2 ? await client.order(wish) : await client.hold(wish);
     if (result.kind === "refused") {
@@ -122,21 +122,24 @@ test("three ticket types that share one hall sell exactly its capacity, with no 
     // Begin with single purchases: each must invalidate the cached stock of the other ticket types too. Under load,
     // those types' own sales would hide a missing invalidation.
     await readEverything();
-    for (const buyer of tickets.keys()) {
+    for (const buyer of ticketTypes.keys()) {
       await buy(buyer);
       await readEverything();
     }
-    const first = Array.from({ length: (2 * buyers) / 3 }, (_, buyer) => buy(buyer));
+    const first = Array.from({ length: (2 * buyersPerWave) / 3 }, (_, buyer) => buy(buyer));
     await Promise.race(first);
     await fault();
-    await Promise.all([...first, ...Array.from({ length: buyers / 3 }, (_, i) => buy(first.length + i))]);
+    await Promise.all([
+      ...first,
+      ...Array.from({ length: buyersPerWave / 3 }, (_, i) => buy(first.length + i)),
+    ]);
     await market().untilHealthy();
   };
 
   let isSelling = true;
   const sell = async (): Promise<void> => {
     try {
-      for (let kills = 0; kills < 2; kills++) await rush(() => market().strikeLeader("kill"));
+      for (let kills = 0; kills < 2; kills++) await rush(() => market().killOrPauseLeader("kill"));
       await rush(async () => {});
     } finally {
       isSelling = false;
@@ -150,21 +153,21 @@ test("three ticket types that share one hall sell exactly its capacity, with no 
 
   assert.deepEqual(stale, []);
   assert.ok(cached > 0, "some reads came from a cache");
-  assert.equal(leftAfter(sold).Hall, 0);
-  assert.equal((await itemOf(clientOf(0), "Hall")).retired, true);
+  assert.equal(remainingStock(sold).Hall, 0);
+  assert.equal((await fetchItem(clientOf(0), "Hall")).retired, true);
   assert.ok(sold.Early <= earlyTickets);
   const ordered = { Early: 0, Regular: 0, Family: 0 };
   for await (const { lines } of clientOf(0).eachOrder())
-    for (const { name, quantity } of lines) ordered[name as Ticket] += quantity;
+    for (const { name, quantity } of lines) ordered[name as TicketType] += quantity;
   assert.deepEqual(ordered, sold);
   for (const [name, unitsSold] of Object.entries({ ...sold, Hall: hallSeats }))
-    assert.partialDeepStrictEqual(await itemOf(clientOf(1), name), { quantity: 0, held: 0, unitsSold });
-  assert.equal(await market().differences("--deep"), "");
-  assert.deepEqual(await market().unexpectedEnds(), []);
+    assert.partialDeepStrictEqual(await fetchItem(clientOf(1), name), { quantity: 0, held: 0, unitsSold });
+  assert.equal(await market().findReplicaDifferences("--deep"), "");
+  assert.deepEqual(await market().findUnexpectedExits(), []);
 });
 
 test("the client library reads and changes products, locations, bundles and holds", async (t) => {
-  const client = connect(t, market().url);
+  const client = createClient(t, market().url);
   const is = assert.partialDeepStrictEqual;
   const location = { name: "incoming", sells: false };
   const added = await client.addLocation(location);
@@ -239,7 +242,7 @@ test("the client library reads and changes products, locations, bundles and hold
 });
 
 test("products, customers' purchase counts, bundles, locations and a changed hold all survive a restart and a restore", async (t) => {
-  const first = connect(t, market().url);
+  const first = createClient(t, market().url);
   const ada = { quantity: 1, customer: "ada" };
   assert.equal((await first.order({ name: "Air 42", ...ada, from: ["south"] })).kind, "placed");
   const boxes = await first.order({ name: "Box", quantity: 2 });
@@ -265,23 +268,23 @@ test("products, customers' purchase counts, bundles, locations and a changed hol
     { name: "Air 43", maxPerCustomer: 2, quantity: 5, held: 1 },
   ]);
   const file = market().file("fair.bak");
-  await succeed(market(), "backup", file);
+  await runSuccessfully(market(), "backup", file);
 
   const assertContinues = async (next: Market): Promise<void> => {
-    const client = connect(t, next.url);
+    const client = createClient(t, next.url);
     const is = assert.partialDeepStrictEqual;
     assert.deepEqual(await stateOf(client), before);
     is(await client.order({ name: "Air 42", ...ada }), { reason: "customer-limit", product: "Air" });
     is(await client.confirmHold(id), { reason: "hold-changed", version: 2 });
     is(await client.confirmHold(id, { version: 2 }), { order: { totalMinor: 13_900 } });
     is(await client.cancelOrder(number), { kind: "cancelled" });
-    is(await itemOf(client, "Cup"), {
+    is(await fetchItem(client, "Cup"), {
       quantity: 3,
       unitsSold: 1,
       locations: [{ name: "damaged", quantity: 1 }],
     });
     await next.untilHealthy();
-    assert.equal(await next.differences("--deep"), "");
+    assert.equal(await next.findReplicaDifferences("--deep"), "");
   };
   await market().stop();
   // A normal run skips the plain restart, because the restore below reads the same rows, and the next test restarts a
@@ -307,7 +310,7 @@ test("the example market file with products and bundles in docs/market-files.md 
   const small = await startMarket(t, { standalone: true, definition });
   await small.stop();
   await small.up();
-  assert.partialDeepStrictEqual(await connect(t, small.url).allItems(), [
+  assert.partialDeepStrictEqual(await createClient(t, small.url).allItems(), [
     { name: "Air 42", options: { size: "42" }, productTerms: { maxPerCustomer: 2 } },
     { name: "Socks", quantity: 42 },
     { name: "Three socks", quantity: 14 },
@@ -315,7 +318,7 @@ test("the example market file with products and bundles in docs/market-files.md 
 
   const history = small.file("history.jsonl");
   const shopping = ["--iterations", "10", "--alone", "--record", history];
-  await succeed(small, "shop", ...shopping);
+  await runSuccessfully(small, "shop", ...shopping);
   const verified = await bazaar("verify", history);
   assert.match(verified.stdout, /^ok: .* on 2 items, values exact/);
   const named = await small.run("shop", "--items", "Three socks", ...shopping);

@@ -9,7 +9,7 @@ import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { call, metric } from "../../lab/harness/http.ts";
+import { call, metricTotal } from "../../lab/harness/http.ts";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
@@ -17,22 +17,22 @@ import { isFullDepth, startMarket } from "./market.test-support.ts";
 import { type RunningCommand, Terminal } from "./terminal.test-support.ts";
 
 /** A market must stop within this time, after which `docker stop` would kill its container. */
-const stopWithinMs = 10_000;
+const stopTimeoutMs = 10_000;
 const shells = ["/bin/dash", "/bin/bash"].filter((shell) => existsSync(shell));
 
-interface Started {
+interface StartedMarket {
   readonly terminal: Terminal;
   readonly up: RunningCommand;
 }
 
-async function started(t: TestContext, start: string): Promise<Started> {
+async function startInTerminal(t: TestContext, start: string): Promise<StartedMarket> {
   const terminal = new Terminal();
   t.after(() => terminal.close());
-  return { terminal, up: await terminal.start(start) };
+  return { terminal, up: await terminal.startMarket(start) };
 }
 
 /** Returns the ids of a command's process and all its descendants, parents first. */
-function descendants({ pid = 0 }: ChildProcess): readonly number[] {
+function processTreeIds({ pid = 0 }: ChildProcess): readonly number[] {
   const parentOf = (child: string): number => {
     try {
       const stat = readFileSync(`/proc/${child}/stat`, "utf8");
@@ -53,7 +53,7 @@ function descendants({ pid = 0 }: ChildProcess): readonly number[] {
  * Asserts that the front-end, the catalog and the replica exited in that order, each with code 0 at the supervisor's
  * request.
  */
-function endedInOrder({ terminal }: Started): void {
+function assertOrderlyExits({ terminal }: StartedMarket): void {
   const ends = readLoggedEvents(join(terminal.data, "logs")).flatMap(({ process, event }) => {
     return event.kind === "process-exited" ? [{ process, ...event }] : [];
   });
@@ -67,30 +67,34 @@ function endedInOrder({ terminal }: Started): void {
 }
 
 /** Asserts that the signalled market shuts down gracefully and in time, exits with 0, and leaves no process. */
-async function endsInOrder(running: Started, all: readonly number[]): Promise<void> {
+async function assertGracefulShutdown(running: StartedMarket, all: readonly number[]): Promise<void> {
   const { terminal, up } = running;
   const began = performance.now();
   const [code] = (await once(up.child, "close")) as [number | null];
   const said = `${up.said.stdout}${up.said.stderr}`;
   assert.equal(code, 0, said);
-  assert.ok(performance.now() - began < stopWithinMs);
+  assert.ok(performance.now() - began < stopTimeoutMs);
   assert.match(said, /stopping[\s\S]*stopped/);
   assert.deepEqual([...all, ...terminal.pidsSeen].filter(isAlive), []);
-  endedInOrder(running);
+  assertOrderlyExits(running);
 }
 
-const inTerminal = (line: string): string => `exec script -qefc '${line}' /dev/null`;
+const withPseudoTerminal = (line: string): string => `exec script -qefc '${line}' /dev/null`;
 const skip = existsSync("/usr/bin/script") ? false : "there is no `script`, which gives a terminal";
 
 /** The ways to signal the market to stop. */
-const ways: readonly (readonly [name: string, isTerminal: boolean, tell: (started: Started) => unknown])[] = [
+const stopMethods: readonly (readonly [
+  name: string,
+  isTerminal: boolean,
+  tell: (started: StartedMarket) => unknown,
+])[] = [
   ["one Ctrl-C at a terminal", true, ({ up }) => up.child.stdin?.write("\x03")],
   ["SIGTERM to npm alone", false, ({ up }) => up.child.kill("SIGTERM")],
   [
     "SIGTERM to every process",
     false,
     ({ up }) => {
-      const all = descendants(up.child);
+      const all = processTreeIds(up.child);
       // Signal the market's processes first. They must wait for the supervisor to stop them.
       for (const pid of all.toReversed()) process.kill(pid, "SIGTERM");
       // Some service managers send SIGHUP too. npm does not handle this signal.
@@ -99,45 +103,51 @@ const ways: readonly (readonly [name: string, isTerminal: boolean, tell: (starte
   ],
 ];
 
-for (const [i, [name, isTerminal, tell]] of ways.entries()) {
+for (const [i, [name, isTerminal, tell]] of stopMethods.entries()) {
   // A normal run tests each way of stopping under one shell. A full-depth run tests it under every shell.
   for (const shell of isFullDepth ? shells : shells.slice(i % shells.length).slice(0, 1)) {
     test(`the market stops on ${name}, under ${shell}`, { skip: isTerminal && skip }, async (t) => {
       const start = `exec npm start --script-shell=${shell} -- --port 0 --orders 1 --catalogs 1`;
-      const running = await started(t, isTerminal ? inTerminal(start) : start);
-      const all = descendants(running.up.child);
+      const running = await startInTerminal(t, isTerminal ? withPseudoTerminal(start) : start);
+      const all = processTreeIds(running.up.child);
       await tell(running);
-      await endsInOrder(running, all);
+      await assertGracefulShutdown(running, all);
     });
   }
 }
 
 test("the market stops when only npx receives SIGTERM", async (t) => {
-  const running = await started(t, "exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1");
-  const all = descendants(running.up.child);
+  const running = await startInTerminal(
+    t,
+    "exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1",
+  );
+  const all = processTreeIds(running.up.child);
   running.up.child.kill("SIGTERM");
-  await eventually("everything to end", () => !all.some(isAlive), stopWithinMs);
-  endedInOrder(running);
+  await eventually("everything to end", () => !all.some(isAlive), stopTimeoutMs);
+  assertOrderlyExits(running);
 });
 
 test("the market stops when its terminal is closed", { skip }, async (t) => {
-  const running = await started(t, inTerminal("exec npm start -- --port 0 --orders 1 --catalogs 1"));
-  const all = descendants(running.up.child);
+  const running = await startInTerminal(
+    t,
+    withPseudoTerminal("exec npm start -- --port 0 --orders 1 --catalogs 1"),
+  );
+  const all = processTreeIds(running.up.child);
   running.up.child.kill("SIGKILL");
-  await eventually("everything to end", () => !all.some(isAlive), stopWithinMs);
-  endedInOrder(running);
+  await eventually("everything to end", () => !all.some(isAlive), stopTimeoutMs);
+  assertOrderlyExits(running);
 });
 
 test("a second Ctrl-C during shutdown kills the remaining processes, but one signal delivered twice at once does not", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
-  for (const name of await market.followers()) await market.hold(name);
+  for (const name of await market.followers()) await market.killAndKeepDown(name);
   // Without a majority this order stays pending, which delays the front-end's graceful shutdown.
   const unanswered = assert.rejects(call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } }));
-  const isPending = async () => (await metric(market.url, "bazaar_orders_pending")) > 0;
+  const isPending = async () => (await metricTotal(market.url, "bazaar_orders_pending")) > 0;
   await eventually("the order to be pending", isPending);
   for (let i = 0; i < 2; i++) market.supervisor.kill("SIGINT");
-  await eventually("it to wait", () => market.said.includes("still stopping"));
-  assert.doesNotMatch(market.said, /killing/);
+  await eventually("it to wait", () => market.supervisorOutput.includes("still stopping"));
+  assert.doesNotMatch(market.supervisorOutput, /killing/);
   market.supervisor.kill("SIGINT");
   assert.equal(await market.exited, 130);
   await unanswered;
@@ -148,5 +158,5 @@ test("a running market whose data directory is deleted exits with an error, inst
   const market = await startMarket(t, { orders: 1, catalogs: 0 });
   rmSync(market.data, { recursive: true, maxRetries: 5, retryDelay: 50 });
   assert.equal(await market.exited, 1);
-  assert.match(market.said, /was deleted while Bazaar ran: stopping/);
+  assert.match(market.supervisorOutput, /was deleted while Bazaar ran: stopping/);
 });

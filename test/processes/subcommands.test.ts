@@ -7,33 +7,43 @@ import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import { call, seriesOf } from "../../lab/harness/http.ts";
+import { call, metricByProcess } from "../../lab/harness/http.ts";
 import { Market, type ProcessRow } from "../../lab/harness/market.ts";
-import { bazaar, entry, isAlive, outputOf } from "../../lab/harness/processes.ts";
+import { bazaar, bazaarScriptPath, collectOutput, isAlive } from "../../lab/harness/processes.ts";
 import { eventually, poll } from "../../lab/harness/wait.ts";
 import { documentedMetrics } from "../../scripts/references/metrics-page.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
-import { isFullDepth, shareMarket, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+import {
+  isFullDepth,
+  runSuccessfully,
+  shareMarket,
+  startMarket,
+  temporaryDirectory,
+} from "./market.test-support.ts";
 
-const theMarket = shareMarket({ frontends: 2 });
-const names = ["order-1", "order-2", "order-3", "catalog-1", "catalog-2", "frontend-1", "frontend-2"];
+const sharedMarket = shareMarket({ frontends: 2 });
+const processNames = ["order-1", "order-2", "order-3", "catalog-1", "catalog-2", "frontend-1", "frontend-2"];
 
-async function becomes(name: string, state: ProcessRow["life"], otherThan?: ProcessRow): Promise<ProcessRow> {
+async function waitForProcessState(
+  name: string,
+  state: ProcessRow["life"],
+  otherThan?: ProcessRow,
+): Promise<ProcessRow> {
   return await eventually(`${name} to be ${state}`, async () => {
-    const row = await theMarket().process(name);
+    const row = await sharedMarket().process(name);
     return row.life === state && row.pid !== otherThan?.pid && row;
   });
 }
 
 test("up prints the market's address, and status shows every process", async () => {
-  const market = theMarket();
-  assert.match(market.said, /ready in \d+\.\d s: http:\/\/127\.0\.0\.1:\d+\n/);
-  assert.match(market.said, /catalogs +catalog-1 \d+/);
+  const market = sharedMarket();
+  assert.match(market.supervisorOutput, /ready in \d+\.\d s: http:\/\/127\.0\.0\.1:\d+\n/);
+  assert.match(market.supervisorOutput, /catalogs +catalog-1 \d+/);
   const { processes } = JSON.parse((await market.run("status", "--json")).stdout) as ClusterStatus;
   assert.deepEqual(
     processes.map(({ name, life }) => [name, life]),
-    names.map((name) => [name, "ready"]),
+    processNames.map((name) => [name, "ready"]),
   );
   const second = await bazaar("up", "--data", market.file("second"), "--port", `${market.port}`);
   assert.equal(second.code, 2);
@@ -41,40 +51,40 @@ test("up prints the market's address, and status shows every process", async () 
 });
 
 test("one public port serves two front-ends, each of which has a port of its own", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   const { data } = JSON.parse((await call(`${market.url}/cluster`)).body) as { readonly data: ClusterStatus };
   const ports = data.processes.filter(({ role }) => role === "frontend").map(({ port }) => port);
   assert.equal(new Set([...ports, market.port]).size, 3);
   for (const port of ports) {
     assert.equal((await call(`http://127.0.0.1:${port}/livez`)).status, 200);
-    assert.match(market.said, new RegExp(`front-ends .*frontend-\\d ${port}`));
+    assert.match(market.supervisorOutput, new RegExp(`front-ends .*frontend-\\d ${port}`));
   }
 });
 
 test("/metrics and /cluster report every process, including one that is down, and /cluster matches its OpenAPI schema", async () => {
-  const { url } = theMarket();
+  const { url } = sharedMarket();
   for (const metric of ["bazaar_process_up", "process_resident_memory_bytes"]) {
-    assert.deepEqual([...(await seriesOf(url, metric, names.length)).keys()], names);
+    assert.deepEqual([...(await metricByProcess(url, metric, processNames.length)).keys()], processNames);
   }
   const sizes = { bazaar_log_commit_index: 3, bazaar_leader_known: 2, bazaar_position: 5 };
   for (const [metric, size] of Object.entries(sizes))
-    assert.equal((await seriesOf(url, metric, size)).size, size);
+    assert.equal((await metricByProcess(url, metric, size)).size, size);
 
-  await theMarket().hold("order-1");
-  const up = await seriesOf(url, "bazaar_process_up");
+  await sharedMarket().killAndKeepDown("order-1");
+  const up = await metricByProcess(url, "bazaar_process_up");
   assert.deepEqual([up.get("order-1"), up.get("order-2")], [0, 1]);
-  assert.equal((await seriesOf(url, "bazaar_log_commit_index", 2)).size, 2);
+  assert.equal((await metricByProcess(url, "bazaar_log_commit_index", 2)).size, 2);
   const api = JSON.parse((await call(`${url}/openapi.json`)).body) as object;
   const ajv = new Ajv2020({ strict: false, validateFormats: false }).addSchema(api, "api");
   const { data } = JSON.parse((await call(`${url}/cluster`)).body) as { readonly data: unknown };
   assert.ok(ajv.validate("api#/components/schemas/Cluster", data), ajv.errorsText());
-  assert.match((await theMarket().run("check")).stdout, /order-1 is down/);
-  await theMarket().start("order-1");
-  await becomes("order-1", "ready");
+  assert.match((await sharedMarket().run("check")).stdout, /order-1 is down/);
+  await sharedMarket().start("order-1");
+  await waitForProcessState("order-1", "ready");
 });
 
 test("the metrics reference documents every metric that the market serves, with the right role and labels", async () => {
-  const { body } = await call(`${theMarket().url}/metrics`);
+  const { body } = await call(`${sharedMarket().url}/metrics`);
   const series = [...body.matchAll(/^(\w+?)(?:_bucket|_sum|_count)?\{process="[^"]+",role="(\w+)"(.*)\} /gm)];
   assert.equal(series.length, body.match(/^\w/gm)?.length);
   for (const [line, name = "", role, labels = ""] of series) {
@@ -87,7 +97,7 @@ test("the metrics reference documents every metric that the market serves, with 
 });
 
 test("`bazaar check` reports that all replicas have the same state, with and without --deep", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   await market.untilHealthy();
   const plain = await market.run("check");
   assert.equal(plain.code, 0, plain.stdout + plain.stderr);
@@ -98,12 +108,12 @@ test("`bazaar check` reports that all replicas have the same state, with and wit
 });
 
 /** Selects the lines of `log show` about this test's orders. Other lines, such as ticks, differ between calls. */
-const orderLines = (stdout: string): readonly string[] =>
+const selectOrderLines = (stdout: string): readonly string[] =>
   stdout.split("\n").filter((line) => line.includes("MossAndMoor"));
-let shownLines: readonly string[] = [];
+let expectedOrderLines: readonly string[] = [];
 
 test("`log show` prints each order with its outcome, identically for every replica, and also works on a stopped replica", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   const order = (quantity: number) =>
     call(`${market.url}/orders`, { body: { name: "MossAndMoor", quantity } });
   assert.equal((await order(3)).status, 200);
@@ -111,10 +121,13 @@ test("`log show` prints each order with its outcome, identically for every repli
   await market.untilHealthy();
   const shown = await market.run("log", "show", "order-1");
   assert.equal(shown.code, 0, shown.stderr);
-  shownLines = orderLines(shown.stdout);
-  assert.match(shownLines[0] ?? "", /^ +\d+ +\d+ +\d+ {2}buy 3 MossAndMoor \(.*\) +order \d+, total \d+$/);
+  expectedOrderLines = selectOrderLines(shown.stdout);
   assert.match(
-    shownLines[1] ?? "",
+    expectedOrderLines[0] ?? "",
+    /^ +\d+ +\d+ +\d+ {2}buy 3 MossAndMoor \(.*\) +order \d+, total \d+$/,
+  );
+  assert.match(
+    expectedOrderLines[1] ?? "",
     /buy 1000000 MossAndMoor .* refused, insufficient-stock: 1000000 MossAndMoor/,
   );
 
@@ -123,22 +136,22 @@ test("`log show` prints each order with its outcome, identically for every repli
   const entries = end.stdout.split("\n").filter((line) => /^ *\d+ +\d+ /.test(line.slice(0, 16)));
   assert.equal(entries.length, 1, end.stdout);
 
-  await market.hold("order-2");
+  await market.killAndKeepDown("order-2");
   // For the killed replica, entries that its database had not stored yet are shown without an outcome.
   const down = await market.run("log", "show", "order-2", "--uncommitted");
-  assert.equal(orderLines(down.stdout).length, 2, down.stdout + down.stderr);
+  assert.equal(selectOrderLines(down.stdout).length, 2, down.stdout + down.stderr);
   const other = await market.run("log", "show", "order-3", "--uncommitted");
-  assert.deepEqual(orderLines(other.stdout), shownLines);
+  assert.deepEqual(selectOrderLines(other.stdout), expectedOrderLines);
   await market.start("order-2");
 });
 
 test("`bazaar watch` prints the events of an election in causal order, and uses no colours when piped", async (t) => {
-  const market = theMarket();
+  const market = sharedMarket();
   await market.untilHealthy();
   const words = ["watch", "--only", "election,processes", "--data", market.data];
-  const watching = spawn(process.execPath, [entry, ...words]);
+  const watching = spawn(process.execPath, [bazaarScriptPath, ...words]);
   t.after(() => watching.kill());
-  const output = outputOf(watching);
+  const output = collectOutput(watching);
   await eventually("the watcher's first words", () =>
     /(leads in term \d+|no leader); waiting/.test(output.stderr),
   );
@@ -146,7 +159,7 @@ test("`bazaar watch` prints the events of an election in causal order, and uses 
   const showsElection = async (): Promise<boolean> => {
     await market.untilHealthy();
     const from = output.stdout.length;
-    await succeed(market, "kill", "leader");
+    await runSuccessfully(market, "kill", "leader");
     const story = await poll(() => /was killed.*?LEADER/s.exec(output.stdout.slice(from))?.[0], 15_000);
     const places = events.map((pattern) => story?.search(pattern) ?? -1);
     return places.every((place, i) => place > (places[i - 1] ?? -1));
@@ -158,33 +171,33 @@ test("`bazaar watch` prints the events of an election in causal order, and uses 
 });
 
 test("a killed process is restarted automatically, but one killed with --stay-down stays down until `bazaar start`", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   await market.untilHealthy();
   const before = await market.process("order-1");
-  await succeed(market, "kill", "order-1");
-  const after = await becomes("order-1", "ready", before);
+  await runSuccessfully(market, "kill", "order-1");
+  const after = await waitForProcessState("order-1", "ready", before);
   assert.equal(after.restarts, before.restarts + 1);
   assert.equal(after.port, before.port);
-  await succeed(market, "kill", "order-2", "--stay-down");
-  await becomes("order-2", "down");
-  await succeed(market, "start", "order-2");
-  await becomes("order-2", "ready");
+  await runSuccessfully(market, "kill", "order-2", "--stay-down");
+  await waitForProcessState("order-2", "down");
+  await runSuccessfully(market, "start", "order-2");
+  await waitForProcessState("order-2", "ready");
   assert.equal((await market.run("start", "order-2")).code, 1);
 });
 
 test("a subcommand aimed at the leader waits for a new leader if the old one was just killed", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   await market.untilHealthy();
-  await succeed(market, "kill", "leader");
-  await succeed(market, "log", "show", "leader", "--last", "1");
+  await runSuccessfully(market, "kill", "leader");
+  await runSuccessfully(market, "log", "show", "leader", "--last", "1");
 });
 
 test("a process that receives SIGTERM exits gracefully, and is restarted", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   await market.untilHealthy();
   const before = await market.process("order-1");
   market.signal("SIGTERM", [before]);
-  const after = await becomes("order-1", "ready", before);
+  const after = await waitForProcessState("order-1", "ready", before);
   assert.equal(after.restarts, before.restarts + 1);
   const events = readLoggedEvents(join(market.data, "logs")).filter(({ process }) => process === "order-1");
   const exit = events.findLast(({ event }) => event.kind === "process-exited")?.event;
@@ -193,8 +206,8 @@ test("a process that receives SIGTERM exits gracefully, and is restarted", async
 });
 
 test("`status` shows a process as paused until it is resumed, whether `bazaar pause` or a plain SIGSTOP paused it", async () => {
-  const market = theMarket();
-  await succeed(market, "pause", "order-2");
+  const market = sharedMarket();
+  await runSuccessfully(market, "pause", "order-2");
   const paused = await market.process("order-2");
   assert.deepEqual([paused.life, paused.up], ["paused", false]);
   assert.equal((await market.run("pause", "order-2")).code, 1);
@@ -202,27 +215,27 @@ test("`status` shows a process as paused until it is resumed, whether `bazaar pa
   assert.equal(refused.code, 1);
   assert.match(refused.stderr, /order-2 is paused/);
   assert.equal(existsSync(join(market.replicaDirectory("order-1"), "orders.sqlite.set-aside-1")), false);
-  await succeed(market, "resume", "order-2");
-  await becomes("order-2", "ready");
+  await runSuccessfully(market, "resume", "order-2");
+  await waitForProcessState("order-2", "ready");
   await market.pause("catalog-1");
-  await becomes("catalog-1", "paused");
-  await succeed(market, "resume", "catalog-1");
-  await becomes("catalog-1", "ready");
+  await waitForProcessState("catalog-1", "paused");
+  await runSuccessfully(market, "resume", "catalog-1");
+  await waitForProcessState("catalog-1", "ready");
 });
 
 test("the group names `followers`, `frontends` and `all` apply a subcommand to every process in the group", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   await market.untilHealthy();
-  const leader = /^order-\d/.exec(await succeed(market, "cut", "leader", "followers"))?.[0];
+  const leader = /^order-\d/.exec(await runSuccessfully(market, "cut", "leader", "followers"))?.[0];
   const cuts = (await market.status()).links?.cuts ?? [];
   assert.equal(cuts.length, 4, "both ways, of each follower, and not of the followers between them");
   assert.ok(cuts.every(({ from, to }) => (from === leader) !== (to === leader)));
-  const among = await succeed(market, "cut", "followers", "followers");
+  const among = await runSuccessfully(market, "cut", "followers", "followers");
   assert.match(among, /^order-\d and order-\d are cut off from each other until `heal`\n$/, "once");
-  await succeed(market, "heal");
+  await runSuccessfully(market, "heal");
   await market.leader();
 
-  await succeed(market, "pause", "frontends");
+  await runSuccessfully(market, "pause", "frontends");
   const paused = (await market.status()).processes.filter(({ life }) => life === "paused");
   assert.deepEqual(
     paused.map(({ name }) => name),
@@ -234,38 +247,38 @@ test("the group names `followers`, `frontends` and `all` apply a subcommand to e
   // A normal run skips `kill all` here, because lesson 1 in lessons.test.ts covers it.
   if (!isFullDepth) return;
   const before = new Set((await market.status()).processes.map(({ pid }) => pid));
-  await succeed(market, "kill", "all");
+  await runSuccessfully(market, "kill", "all");
   await eventually("all processes to be new", async () => {
     const { processes } = await market.status();
     return processes.every(({ pid, life }) => life === "ready" && !before.has(pid));
   });
 });
 
-const manyMs = 1_500;
+const responseMsMax = 1_500;
 
 test("while one of two front-ends is paused or dead, new connections to the public port are served without delay", async () => {
-  const market = theMarket();
+  const market = sharedMarket();
   /** Sends `count` requests, each on a new connection, and asserts that each is answered quickly. */
   const connect = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) {
       const { status, tookMs } = await call(`${market.url}/livez`);
-      assert.ok(status === 200 && tookMs < manyMs, `${status} after ${tookMs} ms`);
+      assert.ok(status === 200 && tookMs < responseMsMax, `${status} after ${tookMs} ms`);
     }
   };
   for (const frontend of ["frontend-1", "frontend-2"]) {
-    await succeed(market, "pause", frontend);
+    await runSuccessfully(market, "pause", frontend);
     await connect(20);
-    await succeed(market, "resume", frontend);
+    await runSuccessfully(market, "resume", frontend);
     await connect(5);
   }
-  await market.hold("frontend-1");
+  await market.killAndKeepDown("frontend-1");
   await connect(20);
   await market.start("frontend-1");
-  await becomes("frontend-1", "ready");
+  await waitForProcessState("frontend-1", "ready");
   await connect(20);
 });
 
-const refusals: readonly (readonly [code: number, said: RegExp, ...words: string[]])[] = [
+const invalidCommandCases: readonly (readonly [code: number, said: RegExp, ...words: string[]])[] = [
   [1, /There is no process order-9; there are order-1, order-2, order-3, catalog-1, /, "pause", "order-9"],
   [1, /one process at a time/, "repair", "all"],
   [1, /frontend-1 is not an order replica/, "repair", "frontend-1"],
@@ -283,16 +296,16 @@ const refusals: readonly (readonly [code: number, said: RegExp, ...words: string
 
 test("`pause`, `repair`, `cut`, `slow` and `watch` refuse invalid targets and arguments, and say why", async () => {
   await Promise.all(
-    refusals.map(async ([code, said, subcommand = "", ...words]) => {
-      const ran = await theMarket().run(subcommand, ...words);
+    invalidCommandCases.map(async ([code, said, subcommand = "", ...words]) => {
+      const ran = await sharedMarket().run(subcommand, ...words);
       assert.deepEqual([ran.code, said.test(ran.stderr)], [code, true], ran.stderr + ran.stdout);
     }),
   );
 });
 
 test("all processes exit when the supervisor is killed with SIGKILL, and `up` works again immediately", async () => {
-  const market = theMarket();
-  await succeed(market, "pause", "order-2");
+  const market = sharedMarket();
+  await runSuccessfully(market, "pause", "order-2");
   const pids = (await market.status()).processes.map(({ pid }) => pid ?? 0);
   market.supervisor.kill("SIGKILL");
   await market.exited;
@@ -302,9 +315,9 @@ test("all processes exit when the supervisor is killed with SIGKILL, and `up` wo
 });
 
 test("Ctrl-C gracefully stops all processes, including paused ones and `watch`, and the log stays readable", async () => {
-  const market = theMarket();
-  const watcher = spawn(process.execPath, [entry, "watch", "--json", "--data", market.data]);
-  const watched = outputOf(watcher);
+  const market = sharedMarket();
+  const watcher = spawn(process.execPath, [bazaarScriptPath, "watch", "--json", "--data", market.data]);
+  const watched = collectOutput(watcher);
   const watcherEnded = once(watcher, "close");
   await eventually("the watcher to start", () => watched.stderr.includes("waiting for events"));
   // The watcher is known to be connected once it has received an event.
@@ -324,7 +337,7 @@ test("Ctrl-C gracefully stops all processes, including paused ones and `watch`, 
   assert.equal(after.code, 4);
   assert.ok(after.stderr.includes(` --data ${market.data}`), after.stderr);
   const stopped = await market.run("log", "show", "order-3");
-  assert.deepEqual(orderLines(stopped.stdout), shownLines, stopped.stderr);
+  assert.deepEqual(selectOrderLines(stopped.stdout), expectedOrderLines, stopped.stderr);
   const json = await market.run("log", "show", "order-3", "--json", "--from", "2", "--limit", "1");
   const { index, committed } = JSON.parse(json.stdout) as {
     readonly index: number;

@@ -10,15 +10,15 @@ import { copyFileSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { commandLineIncludes, hasExited, type Output, outputOf } from "../../lab/harness/processes.ts";
+import { collectOutput, commandLineIncludes, hasExited, type Output } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { askSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 
 export const root = fileURLToPath(new URL("../../", import.meta.url));
-const commandWithinMs = 60_000;
-const readyWithinMs = 60_000;
+const commandTimeoutMs = 60_000;
+const readyTimeoutMs = 60_000;
 
 export interface RunningCommand {
   readonly child: ChildProcess;
@@ -34,10 +34,10 @@ interface Reply {
 export class Terminal {
   readonly directory = mkdtempSync(join(tmpdir(), "bazaar-terminal-"));
   readonly data: string;
-  readonly #running = new Set<ChildProcess>();
+  readonly #runningCommands = new Set<ChildProcess>();
   /** The ids of all processes that the market's status has shown. */
-  readonly #seen = new Set<number>();
-  readonly #abandon = (signal: NodeJS.Signals): void => {
+  readonly #seenPids = new Set<number>();
+  readonly #closeOnSignal = (signal: NodeJS.Signals): void => {
     this.close();
     process.kill(process.pid, signal);
   };
@@ -55,12 +55,12 @@ export class Terminal {
     }
     // Clean up on a signal too: the test runner ends a test file that times out with one, and `after` hooks do not run
     // then.
-    process.once("SIGTERM", this.#abandon);
-    process.once("SIGINT", this.#abandon);
+    process.once("SIGTERM", this.#closeOnSignal);
+    process.once("SIGINT", this.#closeOnSignal);
   }
 
   /** Starts a shell command in its own process group, without waiting for it. */
-  type(line: string): RunningCommand {
+  spawnCommand(line: string): RunningCommand {
     // The variables that npm sets for this test must not leak into the commands started here.
     const env = Object.entries(process.env).filter(([name]) => !/^(npm_|BAZAAR_|INIT_CWD$)/i.test(name));
     const child = spawn("/bin/sh", ["-c", line], {
@@ -69,30 +69,30 @@ export class Terminal {
       stdio: ["pipe", "pipe", "pipe"],
       detached: true,
     });
-    this.#running.add(child);
-    child.once("close", () => this.#running.delete(child));
-    return { child, said: outputOf(child) };
+    this.#runningCommands.add(child);
+    child.once("close", () => this.#runningCommands.delete(child));
+    return { child, said: collectOutput(child) };
   }
 
   /** Runs a command that starts a market. Resolves, with the market's URL, once it has printed `ready`. */
-  async start(line: string): Promise<RunningCommand & { readonly url: string }> {
-    const typed = this.type(line);
+  async startMarket(line: string): Promise<RunningCommand & { readonly url: string }> {
+    const typed = this.spawnCommand(line);
     const url = await eventually(
       "`ready`",
       () => {
         assert.equal(typed.child.exitCode, null, typed.said.stderr);
         return /^ready in .*: (http:\S+)/m.exec(typed.said.stdout)?.[1];
       },
-      readyWithinMs,
+      readyTimeoutMs,
     );
     await this.status();
     return { ...typed, url };
   }
 
   /** Runs a command, asserts that it exits with code 0, and returns its standard output. */
-  async run(line: string | undefined, withinMs = commandWithinMs): Promise<string> {
-    const { child, said } = this.type(present(line, "a command in the document"));
-    const timer = setTimeout(() => signalGroup(child, "SIGKILL"), withinMs);
+  async run(line: string | undefined, withinMs = commandTimeoutMs): Promise<string> {
+    const { child, said } = this.spawnCommand(present(line, "a command in the document"));
+    const timer = setTimeout(() => signalProcessGroup(child, "SIGKILL"), withinMs);
     const [code] = (await once(child, "close")) as [number | null];
     clearTimeout(timer);
     assert.equal(code, 0, `${line} ended with ${code}: ${said.stdout}${said.stderr}`);
@@ -107,24 +107,25 @@ export class Terminal {
   async status(): Promise<ClusterStatus> {
     const reply = await askSupervisor(this.data, { verb: "status" });
     assert.ok(reply.kind === "status");
-    for (const { pid } of reply.cluster.processes) if (pid !== null) this.#seen.add(pid);
+    for (const { pid } of reply.cluster.processes) if (pid !== null) this.#seenPids.add(pid);
     return reply.cluster;
   }
 
   get pidsSeen(): readonly number[] {
-    return [...this.#seen];
+    return [...this.#seenPids];
   }
 
   /** Kills everything that was started here, and removes the folder. */
   close(): void {
-    process.off("SIGTERM", this.#abandon);
-    process.off("SIGINT", this.#abandon);
-    for (const child of this.#running) signalGroup(child, "SIGKILL");
-    for (const pid of this.#seen) if (commandLineIncludes(pid, this.directory)) process.kill(pid, "SIGKILL");
+    process.off("SIGTERM", this.#closeOnSignal);
+    process.off("SIGINT", this.#closeOnSignal);
+    for (const child of this.#runningCommands) signalProcessGroup(child, "SIGKILL");
+    for (const pid of this.#seenPids)
+      if (commandLineIncludes(pid, this.directory)) process.kill(pid, "SIGKILL");
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }
 }
 
-export function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
+export function signalProcessGroup(child: ChildProcess, signal: NodeJS.Signals): void {
   if (child.pid !== undefined && !hasExited(child)) process.kill(-child.pid, signal);
 }

@@ -8,7 +8,7 @@ import { registerHooks } from "node:module";
  * The place in the order code where the bug is inserted. The pattern matches both the sources and the built bundles.
  */
 const injectionPoint = /if \(side === "buy"\)\s+countLines\(/;
-const bug = 'if (arguments[1].reference === "poison") throw new TypeError("a planted bug"); $&';
+const injectedCode = 'if (arguments[1].reference === "poison") throw new TypeError("a planted bug"); $&';
 
 registerHooks({
   load(url, context, nextLoad) {
@@ -18,7 +18,7 @@ registerHooks({
       ...loaded,
       source: Buffer.from(loaded.source as Uint8Array)
         .toString()
-        .replace(injectionPoint, bug),
+        .replace(injectionPoint, injectedCode),
     };
   },
 });

@@ -5,18 +5,25 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { test } from "node:test";
-import { bazaar, entry, exitOf, hasExited } from "../../lab/harness/processes.ts";
+import { bazaar, bazaarScriptPath, hasExited, waitForExit } from "../../lab/harness/processes.ts";
 import { allFaultKinds } from "../../lab/torture/fault-kinds.ts";
 import type { TortureReport } from "../../lab/torture/report.ts";
 import { isFullDepth } from "./market.test-support.ts";
 
 /** A busy machine may complete only one round of faults. With seed 3, that first round already has three. */
-const short = ["--seed", "3", "--seconds", "15", "--clients", "8", "--rate", "60"];
-const words = isFullDepth ? ["--seconds", "60"] : short;
+const shortRunFlags = ["--seed", "3", "--seconds", "15", "--clients", "8", "--rate", "60"];
+const tortureFlags = isFullDepth ? ["--seconds", "60"] : shortRunFlags;
 
 test("`bazaar torture` finds no violated guarantee under any kind of fault, and lists the faults that it could not inject", async (t) => {
-  const child = spawn(process.execPath, [entry, "torture", ...words, "--faults", "all", "--json"]);
-  const ended = exitOf(child);
+  const child = spawn(process.execPath, [
+    bazaarScriptPath,
+    "torture",
+    ...tortureFlags,
+    "--faults",
+    "all",
+    "--json",
+  ]);
+  const ended = waitForExit(child);
   t.after(async () => {
     // `torture` stops its own market when it is signalled.
     if (!hasExited(child)) child.kill("SIGTERM");

@@ -3,21 +3,27 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import type { TestContext } from "node:test";
 import type { Market } from "../../lab/harness/market.ts";
-import { type CommandResult, entry, exitOf, type Output, outputOf } from "../../lab/harness/processes.ts";
+import {
+  bazaarScriptPath,
+  type CommandResult,
+  collectOutput,
+  type Output,
+  waitForExit,
+} from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import type { ShopReport } from "../../lab/shopper/report.ts";
-import { ordersOf } from "../proof/large-market.ts";
+import { countOrders } from "../proof/large-market.ts";
 
-export class Visitor {
+export class ShopCommand {
   readonly #child: ChildProcess;
   readonly #output: Output;
-  readonly #ended: Promise<CommandResult>;
+  readonly #exited: Promise<CommandResult>;
 
   constructor(t: TestContext, { url }: Market, ...words: readonly string[]) {
     const endless = ["--seconds", "3600", "--json"];
-    this.#child = spawn(process.execPath, [entry, "shop", "--url", url, ...endless, ...words]);
-    this.#output = outputOf(this.#child);
-    this.#ended = exitOf(this.#child);
+    this.#child = spawn(process.execPath, [bazaarScriptPath, "shop", "--url", url, ...endless, ...words]);
+    this.#output = collectOutput(this.#child);
+    this.#exited = waitForExit(this.#child);
     t.after(() => this.#child.kill("SIGKILL"));
   }
 
@@ -30,11 +36,11 @@ export class Visitor {
    * Stops `bazaar shop` with two SIGINTs, as Ctrl-C under npm does. Asserts that it verified its orders, and returns
    * its report.
    */
-  async leave(): Promise<ShopReport> {
+  async stopAndVerify(): Promise<ShopReport> {
     await this.untilShopping();
     this.#child.kill("SIGINT");
     setImmediate(() => this.#child.kill("SIGINT"));
-    const { code, stdout, stderr } = await this.#ended;
+    const { code, stdout, stderr } = await this.#exited;
     assert.notEqual(stdout, "", `shop ended with ${code}: ${stderr}`);
     const report = JSON.parse(stdout) as ShopReport;
     const { errors, errorMessages, mismatches, requests } = report;
@@ -45,9 +51,9 @@ export class Visitor {
 }
 
 /** Kills the leader, and waits until a new leader has accepted more than `more` further orders. */
-export async function killLeader(market: Market, more: number): Promise<void> {
+export async function killLeaderAndAwaitOrders(market: Market, more: number): Promise<void> {
   await market.untilHealthy();
-  const before = await ordersOf(market);
-  await market.leaderAfter(await market.strikeLeader("kill"));
-  await eventually("orders to continue", async () => (await ordersOf(market)) > before + more);
+  const before = await countOrders(market);
+  await market.waitForLeaderOtherThan(await market.killOrPauseLeader("kill"));
+  await eventually("orders to continue", async () => (await countOrders(market)) > before + more);
 }

@@ -3,23 +3,23 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, dataOf, untilMetric } from "../../lab/harness/http.ts";
+import { call, dataOf, waitForMetricLine } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { cannotMount, ResizableDisk } from "../../lab/torture/resizable-disk.ts";
+import { ResizableDisk, whyCannotMount } from "../../lab/torture/resizable-disk.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { portProblem } from "../../src/lib/net/port-blocks.ts";
+import { probePortError } from "../../src/lib/net/port-blocks.ts";
 import { startCatalog } from "../../src/processes/catalog/main.ts";
 import { startFrontend } from "../../src/processes/frontend/main.ts";
 import { stocks } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { startScratchRole } from "../../src/processes/supervisor/children/scratch-role.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-const small = { orders: 1, catalogs: 0, words: ["--warm-up"] };
-const scratchOf = (market: Market) => join(market.data, "warm-up");
+const warmUpOptions = { orders: 1, catalogs: 0, words: ["--warm-up"] };
+const warmUpDirectory = (market: Market) => join(market.data, "warm-up");
 const hasScratchOrders = (market: Market) =>
-  spawnSync("grep", ["-rq", "customer-1", scratchOf(market)]).status === 0;
+  spawnSync("grep", ["-rq", "customer-1", warmUpDirectory(market)]).status === 0;
 
 test("the --warm-up phase ends early when real orders arrive, and its scratch orders leave no trace in the market", async (t) => {
   const archive = temporaryDirectory(t);
@@ -34,43 +34,43 @@ test("the --warm-up phase ends early when real orders arrive, and its scratch or
   await eventually("the warm-up to end", async () => {
     dataOf(await call(`${market.url}/orders/batch`, { body }));
     real += body.orders.length;
-    return /warmed up|warm-up ended early/.test(market.said);
+    return /warmed up|warm-up ended early/.test(market.supervisorOutput);
   });
-  assert.match(market.said, /ended early \(real orders are arriving and need the CPU\)/);
+  assert.match(market.supervisorOutput, /ended early \(real orders are arriving and need the CPU\)/);
   assert.equal(dataOf(await call(`${market.url}/orders`, { body: body.orders[0] })).number, real);
-  await untilMetric(market.url, new RegExp(`^bazaar_orders_total.*"placed".* ${real + 1}$`, "m"));
+  await waitForMetricLine(market.url, new RegExp(`^bazaar_orders_total.*"placed".* ${real + 1}$`, "m"));
   assert.doesNotMatch(readFileSync(join(market.data, "logs", "frontend-1.log"), "utf8"), /holds/);
-  assert.deepEqual([existsSync(scratchOf(market)), readdirSync(archive).length], [false, 1]);
+  assert.deepEqual([existsSync(warmUpDirectory(market)), readdirSync(archive).length], [false, 1]);
 });
 
 test("a market that is stopped during its warm-up gives no warning, and leaves no files", async (t) => {
-  const market = await startMarket(t, small);
+  const market = await startMarket(t, warmUpOptions);
   await eventually("scratch orders", () => hasScratchOrders(market));
   await market.stop();
-  assert.doesNotMatch(market.said, /warm/);
-  assert.deepEqual([await market.exited, existsSync(scratchOf(market))], [0, false]);
+  assert.doesNotMatch(market.supervisorOutput, /warm/);
+  assert.deepEqual([await market.exited, existsSync(warmUpDirectory(market))], [0, false]);
 });
 
 test("scratch files left by a market killed during --warm-up are removed at the next start, even without that flag", async (t) => {
-  const market = await startMarket(t, small);
+  const market = await startMarket(t, warmUpOptions);
   await eventually("scratch orders", () => hasScratchOrders(market));
   market.supervisor.kill("SIGKILL");
   await eventually("all processes to exit", () => !market.pidsSeen.some(isAlive));
-  assert.ok(existsSync(scratchOf(market)));
-  await market.up({ ...small, words: [] });
-  assert.ok(!existsSync(scratchOf(market)));
+  assert.ok(existsSync(warmUpDirectory(market)));
+  await market.up({ ...warmUpOptions, words: [] });
+  assert.ok(!existsSync(warmUpDirectory(market)));
 });
 
 test("a market with little free disk space skips its warm-up, and takes orders", {
-  skip: cannotMount,
+  skip: whyCannotMount,
 }, async (t) => {
   const disk = new ResizableDisk(256);
   cleanUp(t, disk.unmount);
-  const market = await startMarket(t, { ...small, parent: disk.path });
+  const market = await startMarket(t, { ...warmUpOptions, parent: disk.path });
   await eventually("the warning", () =>
-    market.said.includes("ended early (the disk has too little free space)"),
+    market.supervisorOutput.includes("ended early (the disk has too little free space)"),
   );
-  assert.equal(existsSync(scratchOf(market)), false);
+  assert.equal(existsSync(warmUpDirectory(market)), false);
   assert.equal(
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number,
     0,
@@ -79,7 +79,7 @@ test("a market with little free disk space skips its warm-up, and takes orders",
 
 test("a replica that is paused when the warm-up ends closes its scratch files after it is resumed", async (t) => {
   // Do not wait for the preferred replica to become leader, because the warm-up could be over by then.
-  const market = await startMarket(t, { ...small, orders: 3 }, { awaitsLeader: false });
+  const market = await startMarket(t, { ...warmUpOptions, orders: 3 }, { awaitsLeader: false });
   const { pid } = await market.process("order-1");
   const hasOpenFiles = () => spawnSync("ls", ["-l", `/proc/${pid}/fd`]).stdout.includes("/warm-up/");
   await eventually("scratch orders", () => hasScratchOrders(market));
@@ -87,7 +87,7 @@ test("a replica that is paused when the warm-up ends closes its scratch files af
   const body = { orders: Array(200).fill({ name: "FishCo", quantity: 1, type: "sell" }) };
   await eventually("the warm-up to end", async () => {
     await call(`${market.url}/orders/batch`, { body });
-    return market.said.includes("warm-up ended early");
+    return market.supervisorOutput.includes("warm-up ended early");
   });
   assert.ok(hasOpenFiles());
   await market.run("resume", "order-1");
@@ -115,5 +115,5 @@ test("the warm-up's scratch catalog and front-end can be stopped while they stil
   );
   await Promise.all(roles.map((role) => role.stop()));
   for (const { listen } of [catalog, frontend])
-    assert.equal(await portProblem(listen.host, listen.port), undefined);
+    assert.equal(await probePortError(listen.host, listen.port), undefined);
 });

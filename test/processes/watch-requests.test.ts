@@ -5,11 +5,11 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
-import { bazaar, entry, outputOf } from "../../lab/harness/processes.ts";
+import { bazaar, bazaarScriptPath, collectOutput } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import {
-  chooseSocket,
+  chooseSocketPath,
   writeSupervisorFile,
 } from "../../src/processes/supervisor/data-directory/supervisor-file.ts";
 import { isRequestEvent } from "../../src/protocol/request-events.ts";
@@ -18,9 +18,9 @@ import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.
 test("`watch --requests` shows each request's steps without any client-supplied text, and the steps reach no other watcher or log", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "asterix"] });
   const timeline = await market.watch();
-  const watcher = spawn(process.execPath, [entry, "watch", "--requests", "--data", market.data]);
+  const watcher = spawn(process.execPath, [bazaarScriptPath, "watch", "--requests", "--data", market.data]);
   cleanUp(t, () => watcher.kill("SIGKILL"));
-  const output = outputOf(watcher);
+  const output = collectOutput(watcher);
   const api = `${market.url}/api`;
   await eventually("a traced hit", async () => {
     await call(`${api}/stocks/FishCo`);
@@ -66,7 +66,7 @@ test("`watch --requests` shows each request's steps without any client-supplied 
 
 test("`watch --requests` fails with an explanation if the supervisor is too old (version 0.4) to trace requests", async (t) => {
   const data = temporaryDirectory(t);
-  const socket = chooseSocket(data);
+  const socket = chooseSocketPath(data);
   const replies = [
     { kind: "status", cluster: { market: "stocks", processes: [] } },
     { kind: "done", message: "watching" },

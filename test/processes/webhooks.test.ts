@@ -8,28 +8,30 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { startReceiver } from "../../src/api/routes/webhooks/receiver-example.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
-import { cleanUp, shareMarket, succeed } from "./market.test-support.ts";
+import { cleanUp, runSuccessfully, shareMarket } from "./market.test-support.ts";
 
-interface Page {
+interface ChangeFeedPage {
   readonly data: readonly { readonly id: string }[];
   readonly next: string;
 }
 
 /** Returns the ids of all changes in the change feed after log position `position`. */
-async function changesAfter(url: string, position: string): Promise<readonly string[]> {
+async function changeIdsAfter(url: string, position: string): Promise<readonly string[]> {
   const ids: string[] = [];
   for (let after = position; ; ) {
-    const { data, next } = JSON.parse((await call(`${url}/changes?after=${after}&limit=1000`)).body) as Page;
+    const { data, next } = JSON.parse(
+      (await call(`${url}/changes?after=${after}&limit=1000`)).body,
+    ) as ChangeFeedPage;
     if (data.length === 0) return ids;
     ids.push(...data.map(({ id }) => id));
     after = next;
   }
 }
 
-const theMarket = shareMarket({ frontends: 2, catalogs: 0, words: ["--allow-private-webhooks"] });
+const sharedMarket = shareMarket({ frontends: 2, catalogs: 0, words: ["--allow-private-webhooks"] });
 
 test("after a customer is erased, pending webhook deliveries no longer contain that customer's name or references", async (t) => {
-  const { url } = theMarket();
+  const { url } = sharedMarket();
   const port = await choosePort();
   const { id } = dataOf(await call(`${url}/webhooks`, { body: { url: `http://127.0.0.1:${port}/` } }));
   const body = { name: "FishCo", quantity: 1, customer: "erased-ada", reference: "erased-basket" };
@@ -48,7 +50,7 @@ test("after a customer is erased, pending webhook deliveries no longer contain t
   }).listen(port, "127.0.0.1");
   t.after(() => server.close().closeAllConnections());
   await eventually("the first attempt", () => bodies.length > 0);
-  await succeed(theMarket(), "forget-customer", "erased-ada");
+  await runSuccessfully(sharedMarket(), "forget-customer", "erased-ada");
   erased.resolve();
   await eventually("the erasure's own change", () => bodies.some((one) => one.includes("customer.erased")));
   dataOf(await call(`${url}/webhooks/${id}`, { method: "DELETE" }));
@@ -62,7 +64,7 @@ test("after a customer is erased, pending webhook deliveries no longer contain t
 });
 
 test("a webhook receiver that was down gets every change once and in order, although the leader and front-ends are killed", async (t) => {
-  const market = theMarket();
+  const market = sharedMarket();
   const { url } = market;
   const port = await choosePort();
   const { stdout } = await market.run("webhook", "add", `http://127.0.0.1:${port}/changes`);
@@ -90,7 +92,7 @@ test("a webhook receiver that was down gets every change once and in order, alth
   await eventually("a failed attempt", async () => {
     return (await call(`${url}/webhooks`)).body.includes('"status":"failing"');
   });
-  await market.strikeLeader("kill");
+  await market.killOrPauseLeader("kill");
   const receiver = await startReceiver({ after: (cleanup) => cleanUp(t, cleanup) }, { port, secret });
   await eventually("the first deliveries", () => receiver.lines.length > 0, 30_000);
   for (const name of ["frontend-1", "frontend-2"]) {
@@ -104,12 +106,12 @@ test("a webhook receiver that was down gets every change once and in order, alth
   isOrdering = false;
   await ordering;
 
-  const expected = await changesAfter(url, id);
+  const expected = await changeIdsAfter(url, id);
   assert.ok(expected.length > 10, `${expected.length} changes`);
   await eventually("all deliveries", () => receiver.lines.length >= expected.length, 30_000);
   assert.deepEqual(receiver.lines, expected);
-  assert.equal(await market.differences("--deep"), "");
-  await succeed(market, "webhook", "remove", id);
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
+  await runSuccessfully(market, "webhook", "remove", id);
   assert.equal((await market.run("webhook", "list")).stdout, "no webhooks\n");
-  assert.equal(await market.differences("--deep"), "");
+  assert.equal(await market.findReplicaDifferences("--deep"), "");
 });

@@ -5,7 +5,11 @@
 import type { Market } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
 import { Ledger } from "../processes/ledger.test-support.ts";
-import { assertReplicasAgree, compactLogsPast, whileOrdersFlow } from "../processes/recovery.test-support.ts";
+import {
+  assertReplicasAgree,
+  compactLogsPast,
+  whilePlacingOrders,
+} from "../processes/recovery.test-support.ts";
 import type { Findings } from "./findings.ts";
 
 export interface CatchUpOptions {
@@ -16,7 +20,7 @@ export interface CatchUpOptions {
 
 /** The minimum acceptable catch-up rate. Below it, a replica could hardly keep up with newly arriving orders. */
 const ordersPerSecondMin = 1_000;
-const startMs = 10_000;
+const startupAllowanceMs = 10_000;
 
 export async function proveCatchUp(
   market: Market,
@@ -25,31 +29,31 @@ export async function proveCatchUp(
   ledger = new Ledger(market),
 ): Promise<void> {
   const timeline = await market.watch();
-  await ledger.place(10);
+  await ledger.placeOrders(10);
   const victim = present((await market.followers())[0], "a follower");
-  await market.hold(victim);
-  await ledger.place(orders);
+  await market.killAndKeepDown(victim);
+  await ledger.placeOrders(orders);
   if (by === "copy") await compactLogsPast(market, ledger, victim);
-  const missed = ledger.acknowledged;
+  const missed = ledger.acknowledgedCount;
   const started = performance.now();
   let tookMs = 0;
-  await whileOrdersFlow(ledger, async () => {
+  await whilePlacingOrders(ledger, async () => {
     await market.start(victim);
     await market.untilHealthy();
     tookMs = Math.round(performance.now() - started);
   });
-  findings.figure("orders missed", missed);
-  findings.figure("orders placed meanwhile", ledger.acknowledged - missed);
-  findings.figure("start until it had what was there when it was asked, ms", tookMs);
-  const copies = timeline.of(victim, "snapshot-installed").length;
-  findings.need(
+  findings.addFigure("orders missed", missed);
+  findings.addFigure("orders placed meanwhile", ledger.acknowledgedCount - missed);
+  findings.addFigure("start until it had what was there when it was asked, ms", tookMs);
+  const copies = timeline.eventsOfKind(victim, "snapshot-installed").length;
+  findings.addFaultUnless(
     (by === "copy") === copies > 0,
     `it copied ${copies} states, and should have come back by ${by}`,
   );
-  findings.timely(
-    tookMs <= startMs + (orders / ordersPerSecondMin) * 1_000,
+  findings.addLateUnless(
+    tookMs <= startupAllowanceMs + (orders / ordersPerSecondMin) * 1_000,
     `it took ${tookMs} ms to come back`,
   );
   await assertReplicasAgree(market, ledger);
-  findings.figure("acknowledged orders, all there with their facts", ledger.acknowledged);
+  findings.addFigure("acknowledged orders, all there with their facts", ledger.acknowledgedCount);
 }

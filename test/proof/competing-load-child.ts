@@ -21,10 +21,10 @@ const [name, port] = process.argv.slice(2);
 const load = competingLoads.find((one) => one.name === name);
 if (load === undefined) throw new Error(`no load ${name}`);
 const stop = new AbortController();
-const replies: Record<string, number> = {};
+const replyCountByStatus: Record<string, number> = {};
 process.stdin.resume().once("end", () => stop.abort());
 process.stdout.write("\n");
 await load.run(Number(port), stop.signal, (status) => {
-  replies[status] = (replies[status] ?? 0) + 1;
+  replyCountByStatus[status] = (replyCountByStatus[status] ?? 0) + 1;
 });
-process.stdout.write(JSON.stringify(replies), () => process.exit());
+process.stdout.write(JSON.stringify(replyCountByStatus), () => process.exit());

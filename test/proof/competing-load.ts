@@ -5,13 +5,13 @@
 import { Agent, type OutgoingHttpHeaders, request } from "node:http";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { busyCustomer, rareItem, resource, wideCustomer, wideLines } from "./large-market.ts";
+import { busyCustomer, largeMarketResource, maxOrderLines, rareItem, wideCustomer } from "./large-market.ts";
 
 export const loadKinds = ["searches", "lists", "filter", "batches", "silent-readers"] as const;
 export type LoadKind = (typeof loadKinds)[number];
 
 /** A pseudo-status under which to count a batch that was answered with 200, but in which some orders failed. */
-const partlyFailed = 207;
+const partlyFailedStatus = 207;
 
 /** Called with the status of each reply; 0 if the connection ended without one. */
 type StatusCounter = (status: number) => void;
@@ -27,9 +27,9 @@ export interface CompetingLoad {
 const host = "127.0.0.1";
 /** How long a client waits after a refused request before it sends the next. */
 const pauseAfterRefusalMs = 250;
-const errorField = '{"error":';
-const batchWithinMs = 60_000;
-const silentMs = 5_000;
+const errorJsonPrefix = '{"error":';
+const batchTimeoutMs = 60_000;
+const silentConnectionMs = 5_000;
 const wideOrdersPerBatch = 1_800;
 
 interface LoadRequest {
@@ -38,7 +38,12 @@ interface LoadRequest {
 }
 
 /** Sends one request, and resolves to its status once the whole reply has arrived, or to 0 if the connection fails. */
-function ask(port: number, agent: Agent, { path, body }: LoadRequest, signal: AbortSignal): Promise<number> {
+function sendRequest(
+  port: number,
+  agent: Agent,
+  { path, body }: LoadRequest,
+  signal: AbortSignal,
+): Promise<number> {
   const headers: OutgoingHttpHeaders =
     body === undefined
       ? {}
@@ -50,8 +55,8 @@ function ask(port: number, agent: Agent, { path, body }: LoadRequest, signal: Ab
       if (body !== undefined && status === 200) {
         let text = "";
         reply.setEncoding("latin1").on("data", (chunk: string) => {
-          text = text.slice(-errorField.length) + chunk;
-          if (text.includes(errorField)) status = partlyFailed;
+          text = text.slice(-errorJsonPrefix.length) + chunk;
+          if (text.includes(errorJsonPrefix)) status = partlyFailedStatus;
         });
       }
       reply.resume();
@@ -81,11 +86,11 @@ function requestLoad({ name, kind, isLargest = true, clients, next }: RequestLoa
         // Wait for a batch's reply even after the load is stopped. The market would keep processing an abandoned batch,
         // and disturb the next measurement.
         const isAwaited = kind === "batches";
-        const status = await ask(
+        const status = await sendRequest(
           port,
           agent,
           next(number++),
-          isAwaited ? AbortSignal.timeout(batchWithinMs) : signal,
+          isAwaited ? AbortSignal.timeout(batchTimeoutMs) : signal,
         );
         if (signal.aborted && !isAwaited) return;
         count(status);
@@ -105,7 +110,7 @@ function nonReadingLoad(name: string, clients: number, path: string): CompetingL
     socket.on("error", () => undefined);
     // The socket has no data listener, so Node stops reading once its buffer is full.
     socket.write(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
-    await sleep(silentMs, undefined, { signal }).catch(() => undefined);
+    await sleep(silentConnectionMs, undefined, { signal }).catch(() => undefined);
     socket.destroy();
   };
   const run: CompetingLoad["run"] = async (port, signal, count) => {
@@ -121,21 +126,29 @@ function nonReadingLoad(name: string, clients: number, path: string): CompetingL
 }
 
 /** Builds a search request with a new search text each time, so that no cache can answer it. */
-const search = (number: number): LoadRequest => ({ path: `/${resource}?q=nowhere-${number}` });
+const uniqueSearchRequest = (number: number): LoadRequest => ({
+  path: `/${largeMarketResource}?q=nowhere-${number}`,
+});
 const listPath = "/orders?limit=1000";
 const wideListPath = `${listPath}&customer=${wideCustomer}`;
-let batch: string | undefined;
+let cachedBatchBody: string | undefined;
 
-function largeBatch(): string {
-  batch ??= JSON.stringify({
-    orders: Array.from({ length: wideOrdersPerBatch }, () => ({ lines: wideLines() })),
+function largeBatchBody(): string {
+  cachedBatchBody ??= JSON.stringify({
+    orders: Array.from({ length: wideOrdersPerBatch }, () => ({ lines: maxOrderLines() })),
   });
-  return batch;
+  return cachedBatchBody;
 }
 
 export const competingLoads: readonly CompetingLoad[] = [
-  requestLoad({ name: "20 searches", kind: "searches", isLargest: false, clients: 20, next: search }),
-  requestLoad({ name: "200 searches", kind: "searches", clients: 200, next: search }),
+  requestLoad({
+    name: "20 searches",
+    kind: "searches",
+    isLargest: false,
+    clients: 20,
+    next: uniqueSearchRequest,
+  }),
+  requestLoad({ name: "200 searches", kind: "searches", clients: 200, next: uniqueSearchRequest }),
   requestLoad({ name: "200 order lists", kind: "lists", clients: 200, next: () => ({ path: listPath }) }),
   requestLoad({
     name: "200 lists of orders with 100 lines",
@@ -154,6 +167,6 @@ export const competingLoads: readonly CompetingLoad[] = [
     name: "3 batches of 1,800 orders of 100 lines",
     kind: "batches",
     clients: 3,
-    next: () => ({ path: "/orders/batch", body: largeBatch() }),
+    next: () => ({ path: "/orders/batch", body: largeBatchBody() }),
   }),
 ];

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../../lab/harness/market.ts";
 import { allFaultKinds, type FaultKind } from "../../lab/torture/fault-kinds.ts";
 import { Nemesis } from "../../lab/torture/nemesis.ts";
-import { runRecorded } from "../../lab/torture/recorded-run.ts";
+import { runRecordedLoad } from "../../lab/torture/recorded-run.ts";
 import { longestGapMs } from "../../lab/torture/write-gaps.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -17,7 +17,7 @@ import {
   hasPostgres,
   PostgresCluster,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
-import { type Findings, rounded } from "./findings.ts";
+import { type Findings, roundToTenths } from "./findings.ts";
 
 /** Faults that are skipped here, because they affect only the built-in Raft log or its leader election. */
 const embeddedLogFaults: ReadonlySet<FaultKind> = new Set([
@@ -29,12 +29,12 @@ const embeddedLogFaults: ReadonlySet<FaultKind> = new Set([
   "clock-jump",
   "hand-over",
 ]);
-const kinds = allFaultKinds.filter((kind) => !embeddedLogFaults.has(kind));
+const applicableFaultKinds = allFaultKinds.filter((kind) => !embeddedLogFaults.has(kind));
 
 const [shortestMs, longestMs] = [200, 6_000] as const;
-const pauseMsMax = 10_000;
+const msBetweenFaultsMax = 10_000;
 /** A write outage is attributed to a fault if it ends within this time after the fault. */
-const gapWithinNs = 5e9;
+const outageAttributionNs = 5e9;
 
 interface InjectedFault {
   readonly from: number;
@@ -55,7 +55,8 @@ export interface EngineServers {
   close(): Promise<void>;
 }
 
-const durationMs = (random: Random): number => Math.round(shortestMs * (longestMs / shortestMs) ** random());
+const randomFaultDurationMs = (random: Random): number =>
+  Math.round(shortestMs * (longestMs / shortestMs) ** random());
 
 export async function startEtcd(): Promise<EngineServers> {
   if (!hasEtcd) throw new Error("etcd is not installed");
@@ -65,7 +66,7 @@ export async function startEtcd(): Promise<EngineServers> {
     url: `etcd://${hosts.join(",")}/proof`,
     strike: async (random) => {
       const member = present(cluster.members[integerBetween(random, 0, 2)], "a member");
-      const ms = durationMs(random);
+      const ms = randomFaultDurationMs(random);
       if (random() < 0.5) {
         await cluster.kill(member);
         await sleep(ms);
@@ -93,7 +94,7 @@ export async function startPostgres(isDurable = false): Promise<EngineServers> {
   return {
     url: cluster.url("proof"),
     strike: async (random, share) => {
-      const ms = durationMs(random);
+      const ms = randomFaultDurationMs(random);
       if (share > 0.5 && !isPromoted) {
         isPromoted = true;
         await cluster.kill(a);
@@ -126,7 +127,7 @@ export async function proveEngineLog(
 ): Promise<void> {
   const shape = { orders: 3, frontends: 2, catalogs: 2 };
   const print = (line: string): void => console.error(line);
-  const nemesis = new Nemesis({ ...shape, kinds, seconds, seed }, print);
+  const nemesis = new Nemesis({ ...shape, kinds: applicableFaultKinds, seconds, seed }, print);
   const ending = new AbortController();
   const struck: InjectedFault[] = [];
   const strikeServers = async (): Promise<void> => {
@@ -138,10 +139,10 @@ export async function proveEngineLog(
       if (what === undefined) return;
       struck.push({ from, to: monotonicNs() });
       print(`           ${what}`);
-      await sleep(random() * pauseMsMax, undefined, { signal: ending.signal }).catch(() => undefined);
+      await sleep(random() * msBetweenFaultsMax, undefined, { signal: ending.signal }).catch(() => undefined);
     }
   };
-  const run = await runRecorded(
+  const run = await runRecordedLoad(
     market,
     {
       ...{ writers: 6, readers: 4, crossReaders: 1, pipelinedEveryMs: 50, rate: 150, readRate: 100, seed },
@@ -166,16 +167,21 @@ export async function proveEngineLog(
     },
   );
   const { recorder, judged, undecided } = run;
-  const gaps = struck.map(({ from, to }) => longestGapMs(recorder.answered, from, to + gapWithinNs));
-  findings.figure("seed", seed);
-  findings.figure("seconds", Math.round(run.seconds));
-  findings.figure("faults of the market", nemesis.injected.length);
-  findings.figure("faults of the engine", struck.length);
-  findings.figure("orders placed", recorder.placed.length);
-  findings.figure("operations judged", judged.operations);
-  findings.figure("items not decided", undecided.length);
-  findings.figure("longest write gap around a fault of the engine, ms", rounded(Math.max(0, ...gaps)));
-  findings.figure("longest write gap, ms", rounded(longestGapMs(recorder.answered)));
-  findings.need(struck.length > 0 && nemesis.injected.length > 0, "nothing was broken");
+  const gaps = struck.map(({ from, to }) =>
+    longestGapMs(recorder.writeAnswerTimesNs, from, to + outageAttributionNs),
+  );
+  findings.addFigure("seed", seed);
+  findings.addFigure("seconds", Math.round(run.seconds));
+  findings.addFigure("faults of the market", nemesis.injected.length);
+  findings.addFigure("faults of the engine", struck.length);
+  findings.addFigure("orders placed", recorder.placedOrderNumbers.length);
+  findings.addFigure("operations judged", judged.operations);
+  findings.addFigure("items not decided", undecided.length);
+  findings.addFigure(
+    "longest write gap around a fault of the engine, ms",
+    roundToTenths(Math.max(0, ...gaps)),
+  );
+  findings.addFigure("longest write gap, ms", roundToTenths(longestGapMs(recorder.writeAnswerTimesNs)));
+  findings.addFaultUnless(struck.length > 0 && nemesis.injected.length > 0, "nothing was broken");
   findings.faults.push(...nemesis.anomalies, ...run.anomalies);
 }

@@ -5,7 +5,7 @@
  */
 import { checkByPosition } from "../../lab/check/by-position.ts";
 import type { HistoryHeader, Operation } from "../../lab/check/history.ts";
-import type { Rule } from "../../lab/check/verdict.ts";
+import type { CheckerRule } from "../../lab/check/verdict.ts";
 import type { Findings } from "./findings.ts";
 
 type Operations = readonly Operation[];
@@ -13,23 +13,23 @@ type Operations = readonly Operation[];
 interface Falsification {
   readonly name: string;
   /** The checker must report a violation of at least one of these consistency rules. */
-  readonly rules: readonly Rule[];
+  readonly rules: readonly CheckerRule[];
   /** Returns a falsified copy of the history, or `undefined` if the history has no suitable operation. */
   readonly falsify: (operations: Operations) => Operations | undefined;
 }
 
-const succeeded =
+const isSuccessful =
   (kind: Operation["op"]) =>
   ({ op, status }: Operation): boolean =>
     op === kind && status === 200;
-const isOrder = succeeded("order");
-const isRead = succeeded("read");
-const isQuery = succeeded("query");
-const isList = (operation: Operation): boolean => succeeded("list")(operation) && !!operation.rows?.length;
+const isOrder = isSuccessful("order");
+const isRead = isSuccessful("read");
+const isQuery = isSuccessful("query");
+const isList = (operation: Operation): boolean => isSuccessful("list")(operation) && !!operation.rows?.length;
 
-const endOf = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
-const positionOf = ({ position }: Operation): number => position ?? 0;
-const before = (a: Operation, b: Operation): boolean => endOf(a) < b.start;
+const endTime = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
+const logPosition = ({ position }: Operation): number => position ?? 0;
+const endsBeforeStartOf = (a: Operation, b: Operation): boolean => endTime(a) < b.start;
 
 /**
  * Returns the later half of the operations by start time. Falsifying one of these leaves earlier operations to
@@ -40,7 +40,7 @@ function laterHalf(operations: Operations): Operations {
   return ordered.slice(ordered.length >> 1);
 }
 
-function replace(
+function replaceOperations(
   operations: Operations,
   ...changes: readonly (readonly [Operation, Operation])[]
 ): Operations {
@@ -60,7 +60,7 @@ function injectStaleRead(
   if (old === undefined) return undefined;
   const { position = null, value, rows } = old;
   const state = { ...(value && { value }), ...(rows && { rows }) };
-  return replace(operations, [late, { ...late, position, ...state }]);
+  return replaceOperations(operations, [late, { ...late, position, ...state }]);
 }
 
 /**
@@ -79,21 +79,21 @@ function firstFalsification(
 }
 
 /** Creates a falsification that applies `change` to one matching operation in the later half of the history. */
-function alter(
+function alterOneOperation(
   matches: (operation: Operation) => boolean,
   change: (operation: Operation) => Operation,
 ): Falsification["falsify"] {
   return (operations) =>
     firstFalsification(operations.filter(matches), (operation) =>
-      replace(operations, [operation, change(operation)]),
+      replaceOperations(operations, [operation, change(operation)]),
     );
 }
 
-const notFound = ({ client, op, start, end, number = 0 }: Operation): Operation => {
+const asNotFound = ({ client, op, start, end, number = 0 }: Operation): Operation => {
   return { client, op, start, end, number, status: 404 };
 };
 
-function withOneMore({ rows: [first, ...rest] = [], lines, ...one }: Operation): Operation {
+function withOneExtraUnit({ rows: [first, ...rest] = [], lines, ...one }: Operation): Operation {
   const more = (quantity = 0): number => quantity + 1;
   if (first !== undefined) return { ...one, rows: [{ ...first, quantity: more(first.quantity) }, ...rest] };
   const [line, ...others] = lines ?? [];
@@ -102,7 +102,7 @@ function withOneMore({ rows: [first, ...rest] = [], lines, ...one }: Operation):
   return { ...one, value: { ...one.value, quantity: more(one.value?.quantity) } };
 }
 
-function itemsOf({ item, lines }: Operation): readonly string[] {
+function itemNamesOf({ item, lines }: Operation): readonly string[] {
   return lines?.map((line) => line.item) ?? (item === undefined ? [] : [item]);
 }
 
@@ -114,15 +114,17 @@ function itemsOf({ item, lines }: Operation): readonly string[] {
 function missWitnessedOrder(isWitness: (one: Operation, item: string) => boolean): Falsification["falsify"] {
   return (operations) =>
     firstFalsification(operations.filter(isOrder), (order) => {
-      const [item = ""] = itemsOf(order);
-      const includesOrder = (one: Operation): boolean => positionOf(one) >= positionOf(order);
+      const [item = ""] = itemNamesOf(order);
+      const includesOrder = (one: Operation): boolean => logPosition(one) >= logPosition(order);
       const reads = operations.filter((one) => isRead(one) && one.item === item);
       const old = reads.findLast((read) => !includesOrder(read));
       const witness = operations.find((one) => isWitness(one, item) && includesOrder(one));
-      const late = witness && reads.find((read) => before(witness, read));
+      const late = witness && reads.find((read) => endsBeforeStartOf(witness, read));
       if (old === undefined || late === undefined) return undefined;
       const delayed = operations.map((one) =>
-        one !== witness && before(one, late) && !before(one, old) ? { ...one, end: late.end } : one,
+        one !== witness && endsBeforeStartOf(one, late) && !endsBeforeStartOf(one, old)
+          ? { ...one, end: late.end }
+          : one,
       );
       return injectStaleRead(delayed, late, old);
     });
@@ -136,8 +138,10 @@ const falsifications: readonly Falsification[] = [
       const reads = operations.filter(isRead);
       return firstFalsification(reads, (late) => {
         const same = reads.filter(({ item }) => item === late.item);
-        const isSeen = same.some((read) => before(read, late) && positionOf(read) === positionOf(late));
-        const old = same.find((read) => positionOf(read) < positionOf(late));
+        const isSeen = same.some(
+          (read) => endsBeforeStartOf(read, late) && logPosition(read) === logPosition(late),
+        );
+        const old = same.find((read) => logPosition(read) < logPosition(late));
         return isSeen ? injectStaleRead(operations, late, old) : undefined;
       });
     },
@@ -148,8 +152,8 @@ const falsifications: readonly Falsification[] = [
     falsify: (operations) =>
       firstFalsification(operations.filter(isOrder), (order) => {
         const reads = operations.filter((one) => isRead(one) && one.item === order.item);
-        const late = reads.find((read) => before(order, read));
-        const old = reads.find((read) => positionOf(read) < positionOf(order));
+        const late = reads.find((read) => endsBeforeStartOf(order, read));
+        const old = reads.find((read) => logPosition(read) < logPosition(order));
         return late && injectStaleRead(operations, late, old);
       }),
   },
@@ -159,10 +163,14 @@ const falsifications: readonly Falsification[] = [
     falsify: (operations) => {
       const orders = operations.filter(isOrder);
       return firstFalsification(orders, (early) => {
-        const late = orders.find((order) => before(early, order));
+        const late = orders.find((order) => endsBeforeStartOf(early, order));
         if (late === undefined) return undefined;
         const [{ position = null }, { position: other = null }] = [early, late];
-        return replace(operations, [early, { ...early, position: other }], [late, { ...late, position }]);
+        return replaceOperations(
+          operations,
+          [early, { ...early, position: other }],
+          [late, { ...late, position }],
+        );
       });
     },
   },
@@ -172,7 +180,7 @@ const falsifications: readonly Falsification[] = [
     falsify: (operations) => {
       const [one, other] = laterHalf(operations.filter(isOrder));
       if (one?.number === undefined || other === undefined) return undefined;
-      return replace(operations, [other, { ...other, number: one.number }]);
+      return replaceOperations(operations, [other, { ...other, number: one.number }]);
     },
   },
   {
@@ -185,7 +193,7 @@ const falsifications: readonly Falsification[] = [
         operations.reduce((most, operation) => Math.max(most, of(operation)), 0);
       const start = largest(({ end, start: began }) => end ?? began) + 1;
       const number = largest(({ number: known = 0 }) => known) + 1;
-      const again = { ...order, number, position: largest(positionOf) + 1, start, end: start + 1 };
+      const again = { ...order, number, position: largest(logPosition) + 1, start, end: start + 1 };
       return [...operations, again];
     },
   },
@@ -200,14 +208,18 @@ const falsifications: readonly Falsification[] = [
   {
     name: "one unit too many in stock",
     rules: ["value", "value-changed"],
-    falsify: alter(isRead, withOneMore),
+    falsify: alterOneOperation(isRead, withOneExtraUnit),
   },
   {
     name: "an acknowledged order that is not found",
     rules: ["lost-order"],
-    falsify: alter(isQuery, notFound),
+    falsify: alterOneOperation(isQuery, asNotFound),
   },
-  { name: "an order that changed", rules: ["query-mismatch"], falsify: alter(isQuery, withOneMore) },
+  {
+    name: "an order that changed",
+    rules: ["query-mismatch"],
+    falsify: alterOneOperation(isQuery, withOneExtraUnit),
+  },
   {
     name: "a list below a completed read",
     rules: ["older-list"],
@@ -217,11 +229,11 @@ const falsifications: readonly Falsification[] = [
       return firstFalsification(lists, (late) => {
         const items = new Set(late.rows?.map(({ item }) => item));
         const seen = operations.findLast(
-          (read) => isRead(read) && items.has(read.item ?? "") && before(read, late),
+          (read) => isRead(read) && items.has(read.item ?? "") && endsBeforeStartOf(read, late),
         );
         const topic = topicOf(late);
         const old =
-          seen && lists.find((list) => positionOf(list) < positionOf(seen) && topicOf(list) === topic);
+          seen && lists.find((list) => logPosition(list) < logPosition(seen) && topicOf(list) === topic);
         return injectStaleRead(operations, late, old);
       });
     },
@@ -229,7 +241,7 @@ const falsifications: readonly Falsification[] = [
   {
     name: "a list with one unit too many",
     rules: ["value", "value-changed"],
-    falsify: alter(isList, withOneMore),
+    falsify: alterOneOperation(isList, withOneExtraUnit),
   },
   {
     // One front-end showed an order's effect before the order was answered, and a later read at another front-end
@@ -241,15 +253,15 @@ const falsifications: readonly Falsification[] = [
   {
     name: "a read below a state seen by another item",
     rules: ["older-state"],
-    falsify: missWitnessedOrder((one, item) => isOrder(one) && !itemsOf(one).includes(item)),
+    falsify: missWitnessedOrder((one, item) => isOrder(one) && !itemNamesOf(one).includes(item)),
   },
   {
     name: "an order that another front-end does not find",
     rules: ["lost-order"],
     falsify: (operations) => {
       for (const queries of Map.groupBy(operations.filter(isQuery), ({ number }) => number).values()) {
-        const second = queries.find((one) => queries.some((earlier) => before(earlier, one)));
-        if (second !== undefined) return replace(operations, [second, notFound(second)]);
+        const second = queries.find((one) => queries.some((earlier) => endsBeforeStartOf(earlier, one)));
+        if (second !== undefined) return replaceOperations(operations, [second, asNotFound(second)]);
       }
       return undefined;
     },
@@ -277,8 +289,11 @@ export function requireFalsificationsRejected(history: string, findings: Finding
     }
     const found = verdict.violations.map(({ rule }) => rule);
     const isNamed = found.some((rule) => rules.includes(rule));
-    findings.need(isNamed, `${name} was rejected for something else: ${[...new Set(found)].join(", ")}`);
+    findings.addFaultUnless(
+      isNamed,
+      `${name} was rejected for something else: ${[...new Set(found)].join(", ")}`,
+    );
     rejected++;
   }
-  findings.figure("falsifications rejected", `${rejected} of ${falsifications.length}`);
+  findings.addFigure("falsifications rejected", `${rejected} of ${falsifications.length}`);
 }

@@ -10,41 +10,46 @@ export interface ProofReport {
 }
 
 export class Findings {
-  readonly #proof: string;
+  readonly #proofName: string;
   readonly #figures: Record<string, number | string> = {};
   readonly faults: string[] = [];
-  readonly #late: string[] = [];
+  readonly #missedTimeLimits: string[] = [];
 
   constructor(proof: string) {
-    this.#proof = proof;
+    this.#proofName = proof;
   }
 
-  figure(name: string, value: number | string): void {
+  addFigure(name: string, value: number | string): void {
     this.#figures[name] = value;
   }
 
-  need(condition: boolean, fault: string): void {
+  addFaultUnless(condition: boolean, fault: string): void {
     if (!condition) this.faults.push(fault);
   }
 
   /** Records the text as a violation, unless it is empty. */
-  none(fault: string): void {
+  addFaultIfAny(fault: string): void {
     if (fault !== "") this.faults.push(fault);
   }
 
-  timely(condition: boolean, fault: string): void {
-    if (!condition) this.#late.push(fault);
+  addLateUnless(condition: boolean, fault: string): void {
+    if (!condition) this.#missedTimeLimits.push(fault);
   }
 
   get report(): ProofReport {
-    return { proof: this.#proof, figures: this.#figures, faults: this.faults, late: this.#late };
+    return {
+      proof: this.#proofName,
+      figures: this.#figures,
+      faults: this.faults,
+      late: this.#missedTimeLimits,
+    };
   }
 }
 
 /** Rounds a figure to one decimal place for the report. */
-export const rounded = (value: number): number => Math.round(value * 10) / 10;
+export const roundToTenths = (value: number): number => Math.round(value * 10) / 10;
 
-export function formatProof({ proof, figures, faults, late }: ProofReport): string {
+export function formatProofReport({ proof, figures, faults, late }: ProofReport): string {
   const width = Math.max(0, ...Object.keys(figures).map((name) => name.length));
   const lines = Object.entries(figures).map(([name, value]) => `  ${name.padEnd(width)}  ${value}`);
   lines.push(...late.map((what) => `  LATE: ${what}`), ...faults.map((what) => `  FAULT: ${what}`));

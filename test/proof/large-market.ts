@@ -9,7 +9,7 @@ import { call } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 
-export const resource = "wares";
+export const largeMarketResource = "wares";
 /** This customer has 30 % of the orders, but none for `rareItem`. */
 export const busyCustomer = "guest";
 export const rareItem = "B";
@@ -17,7 +17,7 @@ export const rareItem = "B";
 export const wideCustomer = "wholesale";
 
 const { ordersPerBatch, linesPerOrder } = requestLimits;
-const customers = 10_000;
+const customerCount = 10_000;
 const wideOrdersMax = 2_000;
 const wideOrdersPerBatch = 1_000;
 const batchesAtOnce = 2;
@@ -30,7 +30,7 @@ const itemName = (id: number): string => (id === 2 ? rareItem : `ware ${id}`);
  * Returns the start options for a market in `directory`. Unless one exists there, it first writes a definition with
  * this many items.
  */
-export function largeMarket(directory: string, items: number): MarketOptions {
+export function largeMarketOptions(directory: string, items: number): MarketOptions {
   const file = join(directory, "market.json");
   if (existsSync(join(directory, "data", "cluster.json"))) return { directory };
   mkdirSync(directory, { recursive: true });
@@ -42,12 +42,15 @@ export function largeMarket(directory: string, items: number): MarketOptions {
       quantity: initialStock,
     };
   });
-  writeFileSync(file, JSON.stringify({ name: resource, resource, items: goods }));
+  writeFileSync(
+    file,
+    JSON.stringify({ name: largeMarketResource, resource: largeMarketResource, items: goods }),
+  );
   return { directory, words: ["--market", file] };
 }
 
 /** Reads the number of items from the market definition in `directory`. */
-export function itemsOf(directory: string): number {
+export function readItemCount(directory: string): number {
   const file = JSON.parse(readFileSync(join(directory, "market.json"), "utf8")) as {
     items: readonly unknown[];
   };
@@ -58,12 +61,12 @@ export function itemsOf(directory: string): number {
  * Returns the maximum number of order lines, written compactly so that a request body can hold as many such orders as
  * possible.
  */
-export function wideLines(): readonly { readonly id: number; readonly quantity: number }[] {
+export function maxOrderLines(): readonly { readonly id: number; readonly quantity: number }[] {
   return Array.from({ length: linesPerOrder }, (_, i) => ({ id: i + 1, quantity: 1 }));
 }
 
 /** Builds the body of the `i`-th order with which the market is filled. */
-function pastOrder(i: number, items: number): Readonly<Record<string, unknown>> {
+function buildPastOrder(i: number, items: number): Readonly<Record<string, unknown>> {
   // A deterministic pseudo-random number, so that consecutive orders get different items and customers.
   const spread = (i * 7_919) % 1_000_003;
   const isBusy = i % 10 < 3;
@@ -71,43 +74,43 @@ function pastOrder(i: number, items: number): Readonly<Record<string, unknown>> 
   return {
     name: isRare ? rareItem : itemName(3 + (spread % (items - 2))),
     quantity: 1,
-    customer: isBusy ? busyCustomer : `customer ${spread % customers}`,
+    customer: isBusy ? busyCustomer : `customer ${spread % customerCount}`,
   };
 }
 
-export async function ordersOf(market: Market): Promise<number> {
+export async function countOrders(market: Market): Promise<number> {
   return Math.max(...(await market.status()).processes.map((row) => row.orders ?? 0));
 }
 
 /** Places orders until the market has `total` of them. Resolves to the number of orders placed. */
-export async function fill(market: Market, items: number, total: number): Promise<number> {
-  const before = await ordersOf(market);
+export async function fillWithOrders(market: Market, items: number, total: number): Promise<number> {
+  const before = await countOrders(market);
   if (before >= total) return 0;
   const wide = Math.min(wideOrdersMax, Math.ceil(total / 50));
   const batches: (() => readonly unknown[])[] = [];
   for (let first = before; first < total - wide; first += ordersPerBatch) {
     const count = Math.min(ordersPerBatch, total - wide - first);
-    batches.push(() => Array.from({ length: count }, (_, i) => pastOrder(first + i, items)));
+    batches.push(() => Array.from({ length: count }, (_, i) => buildPastOrder(first + i, items)));
   }
-  const wideOrder = { customer: wideCustomer, lines: wideLines() };
+  const wideOrder = { customer: wideCustomer, lines: maxOrderLines() };
   for (let left = wide; left > 0; left -= wideOrdersPerBatch) {
     const count = Math.min(wideOrdersPerBatch, left);
     batches.push(() => Array.from({ length: count }, () => wideOrder));
   }
   const lane = async (): Promise<void> => {
     for (let batch = batches.shift(); batch !== undefined; batch = batches.shift()) {
-      await place(market, batch());
+      await placeBatch(market, batch());
     }
   };
   await Promise.all(Array.from({ length: batchesAtOnce }, lane));
-  return (await ordersOf(market)) - before;
+  return (await countOrders(market)) - before;
 }
 
 /**
  * Places a batch of orders. It retries without an idempotency key, so the market may end up with slightly more orders
  * than intended.
  */
-async function place(market: Market, orders: readonly unknown[]): Promise<void> {
+async function placeBatch(market: Market, orders: readonly unknown[]): Promise<void> {
   for (let attempt = 0; attempt < retriesMax; attempt++) {
     const answer = await call(`${market.url}/orders/batch`, { body: { orders } });
     if (answer.status === 200) return;

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { poll } from "../../lab/harness/wait.ts";
-import { type Times, timesOf } from "./steady-client.ts";
+import { type LatencyStats, summarizeLatencies } from "./steady-client.ts";
 
 /** The worker's options. It assumes that the market has only this item, and that every order takes one unit. */
 export interface PagesOptions {
@@ -19,27 +19,27 @@ export interface PagesOptions {
 
 export interface PageMeasurement {
   /** The latency from sending an order until a page receives a stock update that includes it, over all pages. */
-  readonly delays: Times;
+  readonly delays: LatencyStats;
   /** The number of pages whose stream was closed, whose stock count went up, or that missed the last order. */
   readonly wrong: number;
 }
 
-interface Page {
+interface SimulatedPage {
   readonly events: { readonly available: number; readonly atMs: number }[];
   isWrong: boolean;
 }
 
 const { port, pages: count, item } = workerData as PagesOptions;
-const openedAtOnce = 100;
+const pagesOpenedAtOnce = 100;
 /**
  * The time between test orders. It is deliberately not a multiple of the interval at which the market sends stock
  * updates.
  */
 const probeEveryMs = 370;
 
-function open(): Promise<Page> {
-  const { promise, resolve, reject } = Promise.withResolvers<Page>();
-  const page: Page = { events: [], isWrong: false };
+function openPage(): Promise<SimulatedPage> {
+  const { promise, resolve, reject } = Promise.withResolvers<SimulatedPage>();
+  const page: SimulatedPage = { events: [], isWrong: false };
   const socket = connect(port, "127.0.0.1").setEncoding("latin1");
   let text = "";
   socket.write(`GET /live?name=${item.name} HTTP/1.1\r\nHost: a\r\n\r\n`);
@@ -61,9 +61,9 @@ function open(): Promise<Page> {
   return promise;
 }
 
-const pages: Page[] = [];
+const pages: SimulatedPage[] = [];
 
-async function watch(seconds: number): Promise<PageMeasurement> {
+async function measureUpdateDelays(seconds: number): Promise<PageMeasurement> {
   const probes: { readonly left: number; readonly sentMs: number }[] = [];
   for (const untilMs = performance.now() + seconds * 1_000; performance.now() < untilMs; ) {
     const sentMs = performance.now();
@@ -73,7 +73,7 @@ async function watch(seconds: number): Promise<PageMeasurement> {
     await sleep(probeEveryMs);
   }
   const least = probes.at(-1)?.left ?? 0;
-  const hasHeard = ({ events }: Page): boolean => events.some(({ available }) => available <= least);
+  const hasHeard = ({ events }: SimulatedPage): boolean => events.some(({ available }) => available <= least);
   await poll(() => pages.every(hasHeard), 10_000);
   const delays = pages.flatMap(({ events }) =>
     probes.flatMap(({ left, sentMs }) => {
@@ -81,14 +81,19 @@ async function watch(seconds: number): Promise<PageMeasurement> {
       return first === undefined ? [] : first.atMs - sentMs;
     }),
   );
-  return { delays: timesOf(delays), wrong: pages.filter((page) => page.isWrong || !hasHeard(page)).length };
+  return {
+    delays: summarizeLatencies(delays),
+    wrong: pages.filter((page) => page.isWrong || !hasHeard(page)).length,
+  };
 }
 
 while (pages.length < count)
   pages.push(
-    ...(await Promise.all(Array.from({ length: Math.min(openedAtOnce, count - pages.length) }, open))),
+    ...(await Promise.all(
+      Array.from({ length: Math.min(pagesOpenedAtOnce, count - pages.length) }, openPage),
+    )),
   );
 parentPort?.on("message", (seconds: number) => {
-  void watch(seconds).then((watched) => parentPort?.postMessage(watched));
+  void measureUpdateDelays(seconds).then((watched) => parentPort?.postMessage(watched));
 });
 parentPort?.postMessage("open");

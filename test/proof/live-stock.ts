@@ -6,23 +6,25 @@ import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { memoryMiB, processorTime } from "../../bench/processes.ts";
-import { metric } from "../../lab/harness/http.ts";
+import { metricTotal } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
-import { type Findings, rounded } from "./findings.ts";
+import { type Findings, roundToTenths } from "./findings.ts";
 import type { PageMeasurement, PagesOptions } from "./live-stock-pages.ts";
-import { measure, timesText } from "./steady-client.ts";
+import { formatLatencies, runSteadyClient } from "./steady-client.ts";
 
 const item = { name: "Rare", price: 1, quantity: 1_000_000 };
-export const liveMarket: MarketOptions = { definition: { name: "drop", resource: "items", items: [item] } };
+export const liveStockMarketOptions: MarketOptions = {
+  definition: { name: "drop", resource: "items", items: [item] },
+};
 
-const pace = {
+const orderPace = {
   rate: 200,
   cancelEvery: Number.POSITIVE_INFINITY,
   nextOld: () => 0,
   nextOrder: () => ({ name: item.name, quantity: 1 }),
 };
-const delayMsMax = 2_000;
+const pageUpdateDelayMsMax = 2_000;
 /** How much the watching pages may add to the p99 latency of orders. */
 const orderDelayMsMax = 100;
 
@@ -37,25 +39,25 @@ export async function proveLiveStock(
     return (userSeconds + systemSeconds) * 1_000;
   };
   const counters = (): Promise<number[]> =>
-    Promise.all(["reads", "events"].map((name) => metric(market.url, `bazaar_live_${name}_total`)));
+    Promise.all(["reads", "events"].map((name) => metricTotal(market.url, `bazaar_live_${name}_total`)));
   const phase = async <T>(name: string, work: () => Promise<T>): Promise<T> => {
     const [before, startedMs, busyBeforeMs] = [await counters(), performance.now(), busyMs()];
     const result = await work();
     const tookMs = performance.now() - startedMs;
-    const share = rounded((100 * (busyMs() - busyBeforeMs)) / tookMs);
+    const share = roundToTenths((100 * (busyMs() - busyBeforeMs)) / tookMs);
     const [reads, events] = (await counters()).map((n, i) =>
-      rounded(((n - (before[i] ?? 0)) * 1_000) / tookMs),
+      roundToTenths(((n - (before[i] ?? 0)) * 1_000) / tookMs),
     );
     const memory = Math.round(memoryMiB(frontend));
-    findings.figure(
+    findings.addFigure(
       name,
       `${share} % of a core, ${memory} MiB; ${reads} reads and ${events} events a second`,
     );
     return result;
   };
   const order = async (name: string): Promise<number> => {
-    const { orders, refusals } = await phase(name, () => measure(market.port, pace, seconds));
-    findings.figure(`${name}: their times`, timesText(orders));
+    const { orders, refusals } = await phase(name, () => runSteadyClient(market.port, orderPace, seconds));
+    findings.addFigure(`${name}: their times`, formatLatencies(orders));
     for (const [refusal, count] of refusals) findings.faults.push(`${name}: ${count} × ${refusal}`);
     return orders.p99Ms;
   };
@@ -69,20 +71,20 @@ export async function proveLiveStock(
     thread.postMessage(seconds);
     const [[watched], besideMs] = await Promise.all([once(thread, "message"), order("orders with pages")]);
     const { delays, wrong } = watched as PageMeasurement;
-    findings.figure("from an order to a page", timesText(delays));
-    findings.need(wrong === 0, `${wrong} pages were closed, went back in time, or missed an order`);
-    findings.timely(
-      delays.p99Ms <= delayMsMax,
-      `pages were ${delays.p99Ms} ms late, ${delayMsMax} ms are allowed`,
+    findings.addFigure("from an order to a page", formatLatencies(delays));
+    findings.addFaultUnless(wrong === 0, `${wrong} pages were closed, went back in time, or missed an order`);
+    findings.addLateUnless(
+      delays.p99Ms <= pageUpdateDelayMsMax,
+      `pages were ${delays.p99Ms} ms late, ${pageUpdateDelayMsMax} ms are allowed`,
     );
-    findings.timely(
+    findings.addLateUnless(
       besideMs <= aloneMs + orderDelayMsMax,
       `the p99 of orders rose from ${aloneMs} to ${besideMs} ms`,
     );
-    for (const end of await market.unexpectedEnds()) findings.faults.push(end);
+    for (const end of await market.findUnexpectedExits()) findings.faults.push(end);
     const stoppingMs = performance.now();
     await market.stop();
-    findings.figure("stopping with open pages", `${Math.round(performance.now() - stoppingMs)} ms`);
+    findings.addFigure("stopping with open pages", `${Math.round(performance.now() - stoppingMs)} ms`);
   } finally {
     await thread.terminate();
   }

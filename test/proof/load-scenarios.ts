@@ -8,10 +8,14 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import type { Injected } from "../../lab/torture/fault-injector.ts";
-import type { FaultKind, Target } from "../../lab/torture/fault-kinds.ts";
+import type { InjectedFault } from "../../lab/torture/fault-injector.ts";
+import type { FaultKind, FaultTarget } from "../../lab/torture/fault-kinds.ts";
 import type { LoadOptions } from "../../lab/torture/load-generator.ts";
-import { type RecordedRun, type RecordedRunOptions, runRecorded } from "../../lab/torture/recorded-run.ts";
+import {
+  type RecordedRun,
+  type RecordedRunOptions,
+  runRecordedLoad,
+} from "../../lab/torture/recorded-run.ts";
 import { countEvents } from "../../lab/torture/report.ts";
 import { drawFault } from "../../lab/torture/schedule.ts";
 import { testMarket } from "../../lab/torture/test-market.ts";
@@ -19,15 +23,20 @@ import { longestGapMs, quantile } from "../../lab/torture/write-gaps.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
 import { seededRandom } from "../../src/lib/random.ts";
 import { requireFalsificationsRejected } from "./falsify.ts";
-import { type Findings, rounded } from "./findings.ts";
+import { type Findings, roundToTenths } from "./findings.ts";
 
 /** The options of the market that the load proofs run on. Its caches are too small to hold all items. */
-export const scenarioMarket = { definition: testMarket, frontends: 2, catalogs: 2, cache: 64 } as const;
+export const scenarioMarketOptions = {
+  definition: testMarket,
+  frontends: 2,
+  catalogs: 2,
+  cache: 64,
+} as const;
 
-interface Step {
+interface FaultStep {
   readonly kind: FaultKind;
   /** The process or processes to hit. By default they are chosen at random. */
-  readonly target?: Target;
+  readonly target?: FaultTarget;
   readonly lastsMs?: number;
   /**
    * The longest acceptable pause in orders due to this fault. Unless the fault kills the leader, it is checked only if
@@ -38,33 +47,33 @@ interface Step {
 
 const leaseMs = 250;
 /** An allowance for the scheduling delays of a shared machine with two cores. */
-const noiseMs = 250;
+const schedulingNoiseMs = 250;
 /** The longest acceptable pause in orders when the leader dies. Promise P6 in GUARANTEES.md says about a second. */
 const failoverMsMax = 2_000;
 
 /** The faults that a load scenario can inject, keyed by their names in the report. */
-export const steps = {
+export const faultSteps = {
   "killed leader": { kind: "kill-leader", delayMsMax: failoverMsMax },
   // The front-end resumes with a lease that the next leader does not know.
   "leader killed while a front-end was paused": { kind: "kill-unseen", delayMsMax: failoverMsMax },
   "killed follower": { kind: "kill-follower" },
-  "killed front-end": { kind: "kill-front-end", delayMsMax: leaseMs + noiseMs },
-  "killed catalog": { kind: "kill-catalog", delayMsMax: noiseMs },
-  "market without catalogs": { kind: "kill-several", target: "all catalogs", delayMsMax: noiseMs },
+  "killed front-end": { kind: "kill-front-end", delayMsMax: leaseMs + schedulingNoiseMs },
+  "killed catalog": { kind: "kill-catalog", delayMsMax: schedulingNoiseMs },
+  "market without catalogs": { kind: "kill-several", target: "all catalogs", delayMsMax: schedulingNoiseMs },
   "killed market": { kind: "kill-all" },
   // The pause is long enough for a new leader to be elected, so the old one resumes believing that it still leads.
   "deposed leader": { kind: "pause-leader", lastsMs: 3_000 },
   "paused leader": { kind: "pause-leader" },
-  "paused front-end": { kind: "pause-front-end", delayMsMax: leaseMs + noiseMs },
+  "paused front-end": { kind: "pause-front-end", delayMsMax: leaseMs + schedulingNoiseMs },
   "paused leader and front-end": { kind: "pause-several", target: "leader and front-end" },
-  "paused catalog": { kind: "pause-catalog", delayMsMax: noiseMs },
-} as const satisfies Record<string, Step>;
+  "paused catalog": { kind: "pause-catalog", delayMsMax: schedulingNoiseMs },
+} as const satisfies Record<string, FaultStep>;
 
-export type StepName = keyof typeof steps;
+export type FaultStepName = keyof typeof faultSteps;
 
 export interface LoadScenario extends LoadOptions, Pick<RecordedRunOptions, "directReaders"> {
   /** How many times to inject each fault. The different faults are interleaved. */
-  readonly faults?: Partial<Record<StepName, number>>;
+  readonly faults?: Partial<Record<FaultStepName, number>>;
   /** The mean wait before each fault, after the market has become healthy again. The default is 150 ms. */
   readonly restMs?: number;
   /** The scenario keeps running until at least this many orders are placed. */
@@ -80,8 +89,8 @@ export interface LoadScenario extends LoadOptions, Pick<RecordedRunOptions, "dir
   readonly falsifies?: true;
 }
 
-interface Struck extends Injected {
-  readonly name: StepName;
+interface InjectedFaultStep extends InjectedFault {
+  readonly name: FaultStepName;
   /**
    * Whether the leader and term were the same before and after the fault, so that no election added to the delay of
    * orders.
@@ -89,22 +98,22 @@ interface Struck extends Injected {
   readonly isAlone: boolean;
 }
 
-const ordersBetween = 30;
+const ordersBetweenFaults = 30;
 const transferWithinMs = 40_000;
 /**
  * A pause in orders is attributed to a leadership transfer if it occurs within this many nanoseconds of the transfer.
  */
-const aroundNs = 1e9;
+const transferWindowNs = 1e9;
 
 /** Returns the sequence of faults to inject: each as often as `counts` says, and evenly interleaved. */
-function sequenceOf(counts: Partial<Record<StepName, number>>): readonly StepName[] {
+function interleaveFaults(counts: Partial<Record<FaultStepName, number>>): readonly FaultStepName[] {
   const places = Object.entries(counts).flatMap(([name, count]) =>
-    Array.from({ length: count }, (_, i) => ({ name: name as StepName, at: (i + 0.5) / count })),
+    Array.from({ length: count }, (_, i) => ({ name: name as FaultStepName, at: (i + 0.5) / count })),
   );
   return places.sort((a, b) => a.at - b.at).map(({ name }) => name);
 }
 
-async function preferredReplicaLeads(market: Market): Promise<void> {
+async function waitForPreferredLeader(market: Market): Promise<void> {
   await eventually(
     "the replica with the highest id to lead",
     () => market.hasPreferredLeader(),
@@ -123,33 +132,33 @@ export async function proveUnderLoad(
   const rows = (await market.untilHealthy()).processes;
   const count = (role: string): number => rows.filter((row) => row.role === role).length;
   const shape = { orders: count("order"), frontends: count("frontend"), catalogs: count("catalog") };
-  const struck: Struck[] = [];
+  const struck: InjectedFaultStep[] = [];
   const own = ports === "public" ? [] : await market.frontendUrls();
   const urls = ports === "own" ? own : [market.url, ...own];
-  const run = await runRecorded(
+  const run = await runRecordedLoad(
     market,
     { ...scenario, history, urls },
     async ({ load, recorder, injector }) => {
-      for (const name of sequenceOf(faults)) {
-        if (awaitsTransfers) await preferredReplicaLeads(market);
+      for (const name of interleaveFaults(faults)) {
+        if (awaitsTransfers) await waitForPreferredLeader(market);
         const before = await market.untilHealthy();
-        await load.waitForOrders(ordersBetween);
+        await load.waitForOrders(ordersBetweenFaults);
         await sleep(random() * 2 * restMs);
-        const { kind, ...given }: Step = steps[name];
+        const { kind, ...given }: FaultStep = faultSteps[name];
         const injected = await injector.inject({ ...drawFault(random, kind, 0, shape), ...given });
         if ("why" in injected) throw new Error(`${name}: ${injected.why}`);
-        await load.waitForOrders(ordersBetween);
+        await load.waitForOrders(ordersBetweenFaults);
         const to = monotonicNs();
         const { leader, term } = await market.status();
         struck.push({ ...injected, name, to, isAlone: leader === before.leader && term === before.term });
       }
-      if (awaitsTransfers) await preferredReplicaLeads(market);
-      while (recorder.placed.length < orders) await load.waitForOrders(ordersBetween);
+      if (awaitsTransfers) await waitForPreferredLeader(market);
+      while (recorder.placedOrderNumbers.length < orders) await load.waitForOrders(ordersBetweenFaults);
     },
   );
   findings.faults.push(...run.anomalies);
   reportLoad(run, findings);
-  reportDelays(struck, run.recorder.answered, findings);
+  reportDelays(struck, run.recorder.writeAnswerTimesNs, findings);
   if (awaitsTransfers) reportTransfers(run, findings);
   if (falsifies) requireFalsificationsRejected(await readFile(history, "utf8"), findings);
 }
@@ -158,63 +167,81 @@ function reportLoad(
   { recorder, load, seconds, directReads, judged, events }: RecordedRun,
   findings: Findings,
 ): void {
-  const { placed, refused, counts, resent, replayed, answered, endpoints } = recorder;
-  findings.figure("seconds", Math.round(seconds));
-  findings.figure("orders placed", placed.length);
-  findings.figure("orders refused", refused);
-  findings.figure("orders a second", Math.round((placed.length + refused) / seconds));
-  findings.figure("orders resent by clients", resent);
-  findings.figure(
+  const {
+    placedOrderNumbers: placed,
+    refused,
+    readCounts: counts,
+    resent,
+    replayed,
+    writeAnswerTimesNs: answered,
+    endpoints,
+  } = recorder;
+  findings.addFigure("seconds", Math.round(seconds));
+  findings.addFigure("orders placed", placed.length);
+  findings.addFigure("orders refused", refused);
+  findings.addFigure("orders a second", Math.round((placed.length + refused) / seconds));
+  findings.addFigure("orders resent by clients", resent);
+  findings.addFigure(
     "orders resent by front-ends",
     countEvents(events)["orders that front-ends sent again"] ?? 0,
   );
-  findings.figure("orders answered from memory", replayed);
-  findings.figure("reads of an item", counts.read);
-  findings.figure("of them without waiting", load.pipelinedReads);
-  findings.figure("reads of a replica itself", directReads);
-  findings.figure("lists", counts.list);
-  findings.figure("order queries", counts.query);
-  findings.figure("deliveries between front-ends", load.crossReads);
-  endpoints.forEach(({ caches }, i) => {
+  findings.addFigure("orders answered from memory", replayed);
+  findings.addFigure("reads of an item", counts.read);
+  findings.addFigure("of them without waiting", load.pipelinedReads);
+  findings.addFigure("reads of a replica itself", directReads);
+  findings.addFigure("lists", counts.list);
+  findings.addFigure("order queries", counts.query);
+  findings.addFigure("deliveries between front-ends", load.crossReads);
+  endpoints.forEach(({ readCountsByCacheResult: caches }, i) => {
     const total = [...caches.values()].reduce((sum, count) => sum + count, 0);
     const shares = ["hit", "miss", "bypass"].map(
-      (word) => `${word} ${rounded((100 * (caches.get(word) ?? 0)) / total)} %`,
+      (word) => `${word} ${roundToTenths((100 * (caches.get(word) ?? 0)) / total)} %`,
     );
-    findings.figure(`cache of front-end ${i + 1}`, shares.join(", "));
+    findings.addFigure(`cache of front-end ${i + 1}`, shares.join(", "));
   });
-  findings.figure("operations judged", judged.operations);
-  findings.figure("longest write gap, ms", rounded(longestGapMs(answered)));
+  findings.addFigure("operations judged", judged.operations);
+  findings.addFigure("longest write gap, ms", roundToTenths(longestGapMs(answered)));
 }
 
-function reportDelays(struck: readonly Struck[], answered: readonly number[], findings: Findings): void {
+function reportDelays(
+  struck: readonly InjectedFaultStep[],
+  answered: readonly number[],
+  findings: Findings,
+): void {
   for (const [name, all] of Map.groupBy(struck, (fault) => fault.name)) {
-    const { delayMsMax, kind }: Step = steps[name];
+    const { delayMsMax, kind }: FaultStep = faultSteps[name];
     const electsLeader = kind === "kill-leader" || kind === "kill-unseen";
     const alone = delayMsMax === undefined || electsLeader ? all : all.filter(({ isAlone }) => isAlone);
     const gaps = alone.map(({ from, to }) => longestGapMs(answered, from, to));
     const max = Math.max(0, ...gaps);
-    const p50 = rounded(quantile(gaps, 0.5));
-    const p99 = rounded(quantile(gaps, 0.99));
+    const p50 = roundToTenths(quantile(gaps, 0.5));
+    const p99 = roundToTenths(quantile(gaps, 0.99));
     const times = `${all.length} times${alone.length < all.length ? `, ${alone.length} without an election` : ""}`;
-    findings.figure(`write gap by a ${name}, ms`, `p50 ${p50}, p99 ${p99}, max ${rounded(max)} (${times})`);
-    findings.timely(
+    findings.addFigure(
+      `write gap by a ${name}, ms`,
+      `p50 ${p50}, p99 ${p99}, max ${roundToTenths(max)} (${times})`,
+    );
+    findings.addLateUnless(
       max <= (delayMsMax ?? Infinity),
-      `a ${name} delayed orders by ${rounded(max)} ms, ${delayMsMax} ms are allowed`,
+      `a ${name} delayed orders by ${roundToTenths(max)} ms, ${delayMsMax} ms are allowed`,
     );
   }
 }
 
-function reportTransfers({ events, recorder: { answered } }: RecordedRun, findings: Findings): void {
+function reportTransfers(
+  { events, recorder: { writeAnswerTimesNs: answered } }: RecordedRun,
+  findings: Findings,
+): void {
   const clockNs = monotonicNs() - Date.now() * 1e6;
   const transfers = events.filter(({ event }) => event.kind === "leadership-transferred");
   const gaps = transfers.map(({ at }) => {
     const atNs = clockNs + at * 1e6;
-    return longestGapMs(answered, atNs - aroundNs, atNs + aroundNs);
+    return longestGapMs(answered, atNs - transferWindowNs, atNs + transferWindowNs);
   });
-  findings.figure("transfers seen", transfers.length);
-  findings.figure(
+  findings.addFigure("transfers seen", transfers.length);
+  findings.addFigure(
     "write gap around a transfer, ms",
-    `p50 ${rounded(quantile(gaps, 0.5))}, max ${rounded(Math.max(0, ...gaps))}`,
+    `p50 ${roundToTenths(quantile(gaps, 0.5))}, max ${roundToTenths(Math.max(0, ...gaps))}`,
   );
-  findings.need(transfers.length > 0, "no transfer of leadership was seen");
+  findings.addFaultUnless(transfers.length > 0, "no transfer of leadership was seen");
 }

@@ -6,20 +6,20 @@
  */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Answer, call, dataOf, metric, seriesOf } from "../../lab/harness/http.ts";
+import { type Answer, call, dataOf, metricByProcess, metricTotal } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { sessionLimits } from "../../src/api/http/request/limits.ts";
 import type { Findings } from "./findings.ts";
 
-const body = { lines: [{ id: 1, quantity: 1 }] };
+const orderBody = { lines: [{ id: 1, quantity: 1 }] };
 /**
  * This long after the majority is lost, the market must refuse every order at once. The guarantee allows a few seconds.
  */
 const refusedFromMs = 3_000;
 const readWithinMs = 3_500;
 const probeEveryMs = 200;
-const repetitionsMax = 2;
+const extraAttemptsMax = 2;
 
 interface SentOrder {
   readonly afterMs: number;
@@ -33,34 +33,37 @@ export async function proveMajorityLost(
 ): Promise<void> {
   const url = `${market.url}/orders`;
   const itemUrl = `${market.url}/${(await market.untilHealthy()).resource}/1`;
-  const known = dataOf(await call(url, { body })).order_number;
+  const known = dataOf(await call(url, { body: orderBody })).order_number;
   const before = dataOf(await call(itemUrl));
   const answers = await loseMajority(market, { orders, known: Number(known) }, findings);
   // Repeat if no order had an unknown outcome. On a busy machine, the leader may notice that it is alone before the
   // first order reaches it.
-  for (let again = 0; again < repetitionsMax && !answers.some(isUnkeyed); again++) {
+  for (let again = 0; again < extraAttemptsMax && !answers.some(isUnknownWithIssuedKey); again++) {
     answers.push(...(await loseMajority(market, { orders, known: Number(known) }, findings)));
   }
   const unknown = answers.filter(({ status }) => status === 504);
   const numbers = await retryUnknownOrders(url, unknown, findings);
   const certain = answers.filter(({ status }) => status === 200).length;
   const others = answers.filter(({ status }) => ![200, 503, 504].includes(status));
-  findings.need(others.length === 0, `an order was answered ${others[0]?.status} ${others[0]?.body}`);
-  const unkeyed = unknown.filter(isUnkeyed);
-  findings.need(unkeyed.length > 0, "no order without a key of its own had an unknown outcome");
+  findings.addFaultUnless(
+    others.length === 0,
+    `an order was answered ${others[0]?.status} ${others[0]?.body}`,
+  );
+  const unkeyed = unknown.filter(isUnknownWithIssuedKey);
+  findings.addFaultUnless(unkeyed.length > 0, "no order without a key of its own had an unknown outcome");
   const happened = numbers.size + certain;
   const taken = Number(before.quantity) - Number(dataOf(await call(itemUrl)).quantity);
-  findings.need(taken === happened, `${happened} orders happened and ${taken} units were taken`);
-  findings.figure("orders under way when the majority was lost, and sent after it", answers.length);
-  findings.figure("outcome unknown (504)", unknown.length);
-  findings.figure("of them sent without a key", unkeyed.length);
-  findings.figure("refused (503)", answers.filter(({ status }) => status === 503).length);
-  findings.figure("different orders after the retries", numbers.size);
-  findings.none(await market.differences("--deep"));
+  findings.addFaultUnless(taken === happened, `${happened} orders happened and ${taken} units were taken`);
+  findings.addFigure("orders under way when the majority was lost, and sent after it", answers.length);
+  findings.addFigure("outcome unknown (504)", unknown.length);
+  findings.addFigure("of them sent without a key", unkeyed.length);
+  findings.addFigure("refused (503)", answers.filter(({ status }) => status === 503).length);
+  findings.addFigure("different orders after the retries", numbers.size);
+  findings.addFaultIfAny(await market.findReplicaDifferences("--deep"));
 }
 
 /** Whether this is a 504 (outcome unknown) for an order that had no idempotency key, so that the market issued one. */
-function isUnkeyed({ status, headers }: Answer): boolean {
+function isUnknownWithIssuedKey({ status, headers }: Answer): boolean {
   return status === 504 && headers.get("idempotency-key")?.startsWith("bz-") === true;
 }
 
@@ -76,22 +79,22 @@ async function loseMajority(
   const lostAt = performance.now();
   await market.pause(...followers);
   const underWay = Array.from({ length: orders }, (_, i) =>
-    call(url, i % 2 === 0 ? { body } : { body, key: `own-${randomUUID()}` }),
+    call(url, i % 2 === 0 ? { body: orderBody } : { body: orderBody, key: `own-${randomUUID()}` }),
   );
   await eventually("all orders under way", async () => {
-    return (await metric(market.url, "bazaar_orders_pending")) >= orders;
+    return (await metricTotal(market.url, "bazaar_orders_pending")) >= orders;
   });
-  for (const name of followers) await market.hold(name);
+  for (const name of followers) await market.killAndKeepDown(name);
   const probes = await probeUntilRefused(url, lostAt);
-  await readsWithoutMajority(market, known, findings);
+  await checkReadsWithoutMajority(market, known, findings);
   const answers = [...(await Promise.all(underWay)), ...probes.map(({ answer }) => answer)];
-  judgeRefusals(probes, findings);
+  checkPromptRefusals(probes, findings);
 
   for (const name of followers) await market.start(name);
   await market.untilHealthy();
   // Front-ends learn of the leader slightly later, and refuse orders until then.
   await eventually("all front-ends to know the leader", async () => {
-    const known = [...(await seriesOf(market.url, "bazaar_leader_known")).values()];
+    const known = [...(await metricByProcess(market.url, "bazaar_leader_known")).values()];
     return known.length > 0 && known.every((value) => value === 1);
   });
   return answers;
@@ -103,7 +106,7 @@ async function probeUntilRefused(url: string, lostAt: number): Promise<readonly 
   let refusals = 0;
   await eventually("orders to be refused at once", async () => {
     const afterMs = performance.now() - lostAt;
-    const probe = call(url, { body }).then((answer) => ({ afterMs, answer }));
+    const probe = call(url, { body: orderBody }).then((answer) => ({ afterMs, answer }));
     probes.push(probe);
     const first = await Promise.race([probe, sleep(probeEveryMs)]);
     refusals = first?.answer.status === 503 ? refusals + 1 : 0;
@@ -112,28 +115,34 @@ async function probeUntilRefused(url: string, lostAt: number): Promise<readonly 
   return await Promise.all(probes);
 }
 
-function judgeRefusals(probes: readonly SentOrder[], findings: Findings): void {
+function checkPromptRefusals(probes: readonly SentOrder[], findings: Findings): void {
   const last = probes.at(-1);
-  findings.need(last?.answer.headers.get("retry-after") !== undefined, "a refusal has no Retry-After");
+  findings.addFaultUnless(
+    last?.answer.headers.get("retry-after") !== undefined,
+    "a refusal has no Retry-After",
+  );
   const atOnce = probes.find(({ answer }) => answer.status === 503 && answer.tookMs < probeEveryMs);
   const fromMs = Math.round(atOnce?.afterMs ?? Number.POSITIVE_INFINITY);
-  findings.figure("orders refused at once, ms after the loss", fromMs);
-  findings.timely(fromMs <= refusedFromMs, `orders were refused at once only after ${fromMs} ms`);
+  findings.addFigure("orders refused at once, ms after the loss", fromMs);
+  findings.addLateUnless(fromMs <= refusedFromMs, `orders were refused at once only after ${fromMs} ms`);
 }
 
-async function readsWithoutMajority(market: Market, known: number, findings: Findings): Promise<void> {
+async function checkReadsWithoutMajority(market: Market, known: number, findings: Findings): Promise<void> {
   const itemUrl = `${market.url}/${(await market.status()).resource}/1`;
   const fresh = await call(itemUrl);
-  findings.need(fresh.status === 503, `a read without a majority: ${fresh.status} ${fresh.body}`);
-  findings.figure("a read's 503 took, ms", Math.round(fresh.tookMs));
-  findings.timely(fresh.tookMs <= readWithinMs, `a read was refused only after ${fresh.tookMs} ms`);
+  findings.addFaultUnless(fresh.status === 503, `a read without a majority: ${fresh.status} ${fresh.body}`);
+  findings.addFigure("a read's 503 took, ms", Math.round(fresh.tookMs));
+  findings.addLateUnless(fresh.tookMs <= readWithinMs, `a read was refused only after ${fresh.tookMs} ms`);
   const stale = await call(`${itemUrl}?consistency=stale`);
-  findings.need(
+  findings.addFaultUnless(
     stale.status === 200 && stale.headers.has("age") && stale.headers.has("bazaar-position"),
     `a stale read: ${stale.status} ${[...stale.headers].join(" ")}`,
   );
   const found = await call(`${market.url}/orders/${known}`);
-  findings.need(found.status === 200, `a found order without a majority: ${found.status} ${found.body}`);
+  findings.addFaultUnless(
+    found.status === 200,
+    `a found order without a majority: ${found.status} ${found.body}`,
+  );
 }
 
 /**
@@ -154,17 +163,20 @@ async function retryUnknownOrders(
       findings.faults.push("an answer of unknown outcome names no key");
       continue;
     }
-    const first = await call(url, { body, key });
-    findings.need(first.status === 200, `retried under ${key}: ${first.status} ${first.body}`);
+    const first = await call(url, { body: orderBody, key });
+    findings.addFaultUnless(first.status === 200, `retried under ${key}: ${first.status} ${first.body}`);
     if (first.status === 200) numbers.add(dataOf(first).order_number);
     firsts.set(key, first);
   }
   await sleep(sessionLimits.acknowledgeMs * 2);
   for (const [key, first] of firsts) {
-    const second = await call(url, { body, key });
+    const second = await call(url, { body: orderBody, key });
     const replayed = second.body === first.body && second.headers.get("idempotent-replayed") === "true";
-    findings.need(replayed, `retried again under ${key}: ${second.status} ${second.body}`);
+    findings.addFaultUnless(replayed, `retried again under ${key}: ${second.status} ${second.body}`);
   }
-  findings.need(numbers.size === unknown.length, `${unknown.length} keys made ${numbers.size} orders`);
+  findings.addFaultUnless(
+    numbers.size === unknown.length,
+    `${unknown.length} keys made ${numbers.size} orders`,
+  );
   return numbers;
 }

@@ -10,28 +10,28 @@ import type { Findings } from "./findings.ts";
 
 const ordersPerBatch = 1_000;
 const batchesAtOnce = 4;
-const firstOrders = 200_000;
+const ordersBeforeBaseline = 200_000;
 /** How long to idle before each memory measurement, so that only retained memory counts. */
-const pauseMs = 10_000;
+const idleBeforeMeasurementMs = 10_000;
 const growthMiBMax = 100;
 /**
  * The number of further memory measurements while orders are added. Several are needed to tell a plateau from steady
  * growth.
  */
-const steps = 4;
+const measurementCount = 4;
 const startMsMax = 5_000;
 
 /** One batch of orders. It alternates buying and selling the same items, so that nothing sells out. */
-const orders = Array.from({ length: ordersPerBatch }, (_, i) => ({
+const orderBatch = Array.from({ length: ordersPerBatch }, (_, i) => ({
   lines: [{ id: ((i >> 1) % 10) + 1, quantity: 1 }],
   type: i % 2 === 0 ? "buy" : "sell",
 }));
 
-async function place(market: Market, count: number): Promise<void> {
+async function placeOrders(market: Market, count: number): Promise<void> {
   let left = Math.ceil(count / ordersPerBatch);
   const lane = async (): Promise<void> => {
     while (left-- > 0) {
-      const answer = await call(`${market.url}/orders/batch`, { body: { orders } });
+      const answer = await call(`${market.url}/orders/batch`, { body: { orders: orderBatch } });
       if (answer.status !== 200) throw new Error(`a batch was answered ${answer.status}: ${answer.body}`);
       const refused = (JSON.parse(answer.body) as { data: { error?: unknown }[] }).data.find(
         (one) => one.error,
@@ -43,9 +43,9 @@ async function place(market: Market, count: number): Promise<void> {
 }
 
 /** Returns each order replica's resident memory in MiB. */
-async function residentMiB(market: Market): Promise<Map<string, number>> {
+async function readReplicaMemoryMiB(market: Market): Promise<Map<string, number>> {
   await market.untilHealthy();
-  await sleep(pauseMs);
+  await sleep(idleBeforeMeasurementMs);
   const replicas = (await market.status()).processes.filter(({ role }) => role === "order");
   return new Map(replicas.map(({ name, rssBytes = 0 }) => [name, Math.round(rssBytes / 2 ** 20)]));
 }
@@ -55,29 +55,29 @@ export async function proveMemory(
   { orders: total }: { readonly orders: number },
   findings: Findings,
 ): Promise<void> {
-  const first = Math.min(firstOrders, total / 2);
-  await place(market, first);
-  const measured = [await residentMiB(market)];
+  const first = Math.min(ordersBeforeBaseline, total / 2);
+  await placeOrders(market, first);
+  const measured = [await readReplicaMemoryMiB(market)];
   let seconds = 0;
-  for (let step = 0; step < steps; step++) {
+  for (let step = 0; step < measurementCount; step++) {
     const began = performance.now();
-    await place(market, (total - first) / steps);
+    await placeOrders(market, (total - first) / measurementCount);
     seconds += (performance.now() - began) / 1_000;
-    measured.push(await residentMiB(market));
+    measured.push(await readReplicaMemoryMiB(market));
   }
-  findings.figure("orders", total);
-  findings.figure("orders a second, in batches", Math.round((total - first) / seconds));
+  findings.addFigure("orders", total);
+  findings.addFigure("orders a second, in batches", Math.round((total - first) / seconds));
   for (const name of measured[0]?.keys() ?? []) {
     const curve = measured.map((replicas) => replicas.get(name) ?? 0);
     const grown = (curve.at(-1) ?? 0) - (curve[0] ?? 0);
-    findings.figure(`${name}, MiB from ${first} to ${total} orders`, curve.join(" "));
-    findings.need(grown <= growthMiBMax, `${name} grew by ${grown} MiB`);
+    findings.addFigure(`${name}, MiB from ${first} to ${total} orders`, curve.join(" "));
+    findings.addFaultUnless(grown <= growthMiBMax, `${name} grew by ${grown} MiB`);
   }
-  await restart(market, total, findings);
-  findings.none(await market.differences("--deep"));
+  await measureRestart(market, total, findings);
+  findings.addFaultIfAny(await market.findReplicaDifferences("--deep"));
 }
 
-async function restart(market: Market, total: number, findings: Findings): Promise<void> {
+async function measureRestart(market: Market, total: number, findings: Findings): Promise<void> {
   await market.stop();
   const began = performance.now();
   const readyMs = Math.round(await market.up());
@@ -86,8 +86,11 @@ async function restart(market: Market, total: number, findings: Findings): Promi
   });
   const orderMs = Math.round(performance.now() - began);
   const last = await call(`${market.url}/orders/${total - 1}`);
-  findings.need(last.status === 200, `order ${total - 1} after a restart: ${last.status} ${last.body}`);
-  findings.figure("start until ready, ms", readyMs);
-  findings.figure("start until an order was answered, ms", orderMs);
-  findings.timely(orderMs <= startMsMax, `the start took ${orderMs} ms`);
+  findings.addFaultUnless(
+    last.status === 200,
+    `order ${total - 1} after a restart: ${last.status} ${last.body}`,
+  );
+  findings.addFigure("start until ready, ms", readyMs);
+  findings.addFigure("start until an order was answered, ms", orderMs);
+  findings.addLateUnless(orderMs <= startMsMax, `the start took ${orderMs} ms`);
 }

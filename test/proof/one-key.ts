@@ -2,26 +2,26 @@
  * Proves that an order sent many times at once with the same Idempotency-Key is placed once, and always gets the same
  * answer, even if the leader dies or the whole market restarts.
  */
-import { type Answer, call, dataOf, metric } from "../../lab/harness/http.ts";
+import { type Answer, call, dataOf, metricTotal } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import type { Findings } from "./findings.ts";
 
-const quantity = 3;
-const bodyOf = (units: number) => ({ lines: [{ id: 1, quantity: units }] });
-const body = bodyOf(quantity);
+const unitsPerOrder = 3;
+const orderBodyWithUnits = (units: number) => ({ lines: [{ id: 1, quantity: units }] });
+const orderBody = orderBodyWithUnits(unitsPerOrder);
 
 async function orderCount(market: Market): Promise<number> {
   const { leader, processes } = await market.untilHealthy();
   return processes.find(({ name }) => name === leader)?.orders ?? Number.NaN;
 }
 
-async function stock(market: Market): Promise<number> {
+async function readStock(market: Market): Promise<number> {
   const { resource } = await market.status();
   return Number(dataOf(await call(`${market.url}/${resource}/1`)).quantity);
 }
 
-const isFirst = ({ headers }: Answer): boolean => headers.get("idempotent-replayed") === undefined;
+const isNotReplayed = ({ headers }: Answer): boolean => headers.get("idempotent-replayed") === undefined;
 
 export async function proveOneKey(
   market: Market,
@@ -30,11 +30,11 @@ export async function proveOneKey(
 ): Promise<void> {
   const url = `${market.url}/orders`;
   await market.untilHealthy();
-  const stockBefore = await stock(market);
+  const stockBefore = await readStock(market);
   const ordersBefore = await orderCount(market);
   const sent = new Map<string, Answer[]>();
   const send = (key: string, count: number): Promise<Answer[]> =>
-    Promise.all(Array.from({ length: count }, () => call(url, { body, key })));
+    Promise.all(Array.from({ length: count }, () => call(url, { body: orderBody, key })));
 
   for (let round = 0; round < rounds; round++) {
     const key = `one-key-${round}`;
@@ -42,19 +42,19 @@ export async function proveOneKey(
     if (round % 2 === 0) {
       const names = (await market.processes("order")).map(({ name }) => name);
       // Pause the leader first, so that it still leads when it is killed.
-      const leader = await market.strikeLeader("pause");
+      const leader = await market.killOrPauseLeader("pause");
       await market.pause(...names);
       const answers = send(key, copies);
       await eventually("all copies under way", async () => {
-        return (await metric(market.url, "bazaar_orders_pending")) >= copies;
+        return (await metricTotal(market.url, "bazaar_orders_pending")) >= copies;
       });
       await market.kill(leader);
       await market.resume(...names.filter((name) => name !== leader));
       sent.set(key, await answers);
     } else {
-      const answers = Array.from({ length: copies }, () => call(url, { body, key }));
+      const answers = Array.from({ length: copies }, () => call(url, { body: orderBody, key }));
       await Promise.race(answers);
-      await market.strikeLeader("kill");
+      await market.killOrPauseLeader("kill");
       sent.set(key, await Promise.all(answers));
     }
     await market.untilHealthy();
@@ -65,36 +65,42 @@ export async function proveOneKey(
   await market.untilHealthy();
   for (const [key, answers] of sent) answers.push(...(await send(key, copies)));
 
-  for (const [key, answers] of sent) judge(key, answers, findings);
+  for (const [key, answers] of sent) checkAnswersForKey(key, answers, findings);
   const total = [...sent.values()].flat();
-  findings.figure("keys", sent.size);
-  findings.figure("requests", total.length);
-  findings.figure("answers", new Set(total.map((answer) => answer.body)).size);
-  findings.figure("first answers", total.filter(isFirst).length);
+  findings.addFigure("keys", sent.size);
+  findings.addFigure("requests", total.length);
+  findings.addFigure("answers", new Set(total.map((answer) => answer.body)).size);
+  findings.addFigure("first answers", total.filter(isNotReplayed).length);
   const placed = (await orderCount(market)) - ordersBefore;
-  findings.need(placed === sent.size, `${sent.size} keys made ${placed} orders`);
-  const taken = stockBefore - (await stock(market));
-  findings.need(taken === sent.size * quantity, `${taken} units were taken for ${sent.size} orders`);
+  findings.addFaultUnless(placed === sent.size, `${sent.size} keys made ${placed} orders`);
+  const taken = stockBefore - (await readStock(market));
+  findings.addFaultUnless(
+    taken === sent.size * unitsPerOrder,
+    `${taken} units were taken for ${sent.size} orders`,
+  );
 
-  const other = await call(url, { body: bodyOf(quantity + 1), key: "one-key-0" });
-  findings.need(
+  const other = await call(url, { body: orderBodyWithUnits(unitsPerOrder + 1), key: "one-key-0" });
+  findings.addFaultUnless(
     other.status === 422 && other.body.includes("idempotency-key-reused"),
     `another body under a used key: ${other.status} ${other.body}`,
   );
-  findings.none(await market.differences("--deep"));
+  findings.addFaultIfAny(await market.findReplicaDifferences("--deep"));
 }
 
-function judge(key: string, answers: readonly Answer[], findings: Findings): void {
+function checkAnswersForKey(key: string, answers: readonly Answer[], findings: Findings): void {
   const refused = answers.find(({ status }) => status !== 200);
-  findings.need(refused === undefined, `${key}: ${refused?.status} ${refused?.body}`);
+  findings.addFaultUnless(refused === undefined, `${key}: ${refused?.status} ${refused?.body}`);
   const bodies = new Set(answers.map((answer) => answer.body));
-  findings.need(bodies.size === 1, `${key} has several answers: ${[...bodies].slice(0, 3).join(" ")}`);
+  findings.addFaultUnless(
+    bodies.size === 1,
+    `${key} has several answers: ${[...bodies].slice(0, 3).join(" ")}`,
+  );
   const positions = new Set(answers.map(({ headers }) => headers.get("bazaar-position")));
-  findings.need(positions.size === 1, `${key} has several positions: ${[...positions].join(" ")}`);
+  findings.addFaultUnless(positions.size === 1, `${key} has several positions: ${[...positions].join(" ")}`);
   // Zero non-replayed answers are acceptable too: the original answer may have been lost when the leader died after
   // committing the order.
-  const first = answers.filter(isFirst).length;
-  findings.need(first <= 1, `${key}: ${first} answers claim to be the first`);
+  const first = answers.filter(isNotReplayed).length;
+  findings.addFaultUnless(first <= 1, `${key}: ${first} answers claim to be the first`);
   const echoed = answers.every(({ headers }) => headers.get("idempotency-key") === key);
-  findings.need(echoed, `${key} was not named in every answer`);
+  findings.addFaultUnless(echoed, `${key} was not named in every answer`);
 }

@@ -12,8 +12,14 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { raftTimes } from "../../src/replication/raft/raft-times.ts";
 import { type CompetingLoad, competingLoads, type LoadKind } from "./competing-load.ts";
 import type { Findings } from "./findings.ts";
-import { fill, itemsOf, ordersOf } from "./large-market.ts";
-import { type Measurement, measure, type Pace, type Times, timesText } from "./steady-client.ts";
+import { countOrders, fillWithOrders, readItemCount } from "./large-market.ts";
+import {
+  formatLatencies,
+  type LatencyStats,
+  type RequestPace,
+  runSteadyClient,
+  type SteadyClientResult,
+} from "./steady-client.ts";
 
 export interface OrdersFirstOptions {
   /** The number of orders with which the market is filled before the measurements. */
@@ -25,7 +31,7 @@ export interface OrdersFirstOptions {
   readonly onlyTogether?: boolean;
 }
 
-const pace = { rate: 100, cancelEvery: 10 } as const;
+const steadyClientPace = { rate: 100, cancelEvery: 10 } as const;
 /** Under competing load, the p99 latency of orders may be at most this multiple of the p99 without that load. */
 const slowdownFactorMax = 3;
 /**
@@ -37,11 +43,11 @@ const combinedDurationFactor = 3;
  * Under competing load, an order may take this many heartbeat intervals longer than the slowest order without that
  * load.
  */
-const heartbeatsMax = 4;
+const extraHeartbeatsMax = 4;
 const preferredLeaderWithinMs = 30_000;
 const healthyWithinMs = 120_000;
 
-const child = fileURLToPath(new URL("competing-load-child.ts", import.meta.url));
+const loadScriptPath = fileURLToPath(new URL("competing-load-child.ts", import.meta.url));
 
 interface RunningLoad {
   /** Resolves when the first requests are sent. */
@@ -53,7 +59,7 @@ interface RunningLoad {
 
 function startCompetingLoad({ name }: CompetingLoad, port: number): RunningLoad {
   // Detach the child into its own OS session, so that it can lower that session's scheduling priority.
-  const clients = spawn(process.execPath, [child, name, `${port}`], {
+  const clients = spawn(process.execPath, [loadScriptPath, name, `${port}`], {
     stdio: ["pipe", "pipe", "inherit"],
     detached: true,
   });
@@ -77,7 +83,7 @@ function startCompetingLoad({ name }: CompetingLoad, port: number): RunningLoad 
   };
 }
 
-async function termOf(market: Market): Promise<number> {
+async function currentTerm(market: Market): Promise<number> {
   return (await market.status()).term;
 }
 
@@ -97,29 +103,29 @@ async function waitForPreferredLeader(market: Market): Promise<void> {
 /**
  * Measures the latency of a steady stream of orders while the given loads compete with it, and records the findings.
  */
-async function phase(
+async function measureUnderLoads(
   market: Market,
   name: string,
   loads: readonly CompetingLoad[],
-  steady: Pace,
+  steady: RequestPace,
   seconds: number,
   findings: Findings,
-): Promise<Measurement> {
+): Promise<SteadyClientResult> {
   await waitForPreferredLeader(market);
-  const term = await termOf(market);
+  const term = await currentTerm(market);
   const competing = loads.map((load) => ({ load, clients: startCompetingLoad(load, market.port) }));
-  let measured: Measurement;
+  let measured: SteadyClientResult;
   try {
     await Promise.all(competing.map(({ clients }) => clients.started));
-    measured = await measure(market.port, steady, seconds);
+    measured = await runSteadyClient(market.port, steady, seconds);
     const stopped = competing.map(async ({ load, clients }) => ({ load, replies: await clients.stop() }));
     for (const { load, replies } of await Promise.all(stopped)) {
       const text = Object.entries(replies)
         .map(([status, count]) => `${count} × ${status === "0" ? "no reply" : status}`)
         .join(", ");
-      findings.figure(`${name}: replies${loads.length > 1 ? ` to ${load.name}` : ""}`, text);
+      findings.addFigure(`${name}: replies${loads.length > 1 ? ` to ${load.name}` : ""}`, text);
       if (load.kind === "batches")
-        findings.timely(
+        findings.addLateUnless(
           Object.keys(replies).join() === "200",
           `${name}: not all batches were placed: ${text}`,
         );
@@ -128,12 +134,12 @@ async function phase(
     for (const { clients } of competing) clients.abandon();
   }
   const { orders, cancellations, refusals, lateness } = measured;
-  findings.figure(`${name}: orders`, timesText(orders));
-  findings.figure(`${name}: cancellations`, timesText(cancellations));
+  findings.addFigure(`${name}: orders`, formatLatencies(orders));
+  findings.addFigure(`${name}: cancellations`, formatLatencies(cancellations));
   if (lateness.p99Ms > raftTimes.heartbeatMs)
-    findings.figure(`${name}: the client was late`, timesText(lateness));
-  const elections = (await termOf(market)) - term;
-  findings.need(elections === 0, `${name}: ${elections} elections`);
+    findings.addFigure(`${name}: the client was late`, formatLatencies(lateness));
+  const elections = (await currentTerm(market)) - term;
+  findings.addFaultUnless(elections === 0, `${name}: ${elections} elections`);
   for (const [refusal, count] of refusals) findings.faults.push(`${name}: ${count} × ${refusal}`);
   return measured;
 }
@@ -143,21 +149,21 @@ export async function proveOrdersFirst(
   { orders, seconds, kinds, onlyTogether = false }: OrdersFirstOptions,
   findings: Findings,
 ): Promise<void> {
-  const items = itemsOf(market.directory);
+  const items = readItemCount(market.directory);
   const began = performance.now();
-  const filled = await fill(market, items, orders);
-  const total = await ordersOf(market);
-  findings.figure("items", items);
-  findings.figure("orders at first", total);
+  const filled = await fillWithOrders(market, items, orders);
+  const total = await countOrders(market);
+  findings.addFigure("items", items);
+  findings.addFigure("orders at first", total);
   if (filled > 0)
-    findings.figure(
+    findings.addFigure(
       "orders a second while filled",
       Math.round((filled * 1_000) / (performance.now() - began)),
     );
   let old = Math.floor(Math.random() * total);
   let item = 0;
-  const steady: Pace = {
-    ...pace,
+  const steady: RequestPace = {
+    ...steadyClientPace,
     nextOld: () => {
       old = (old + 1) % total;
       return old;
@@ -169,24 +175,28 @@ export async function proveOrdersFirst(
   };
   const chosen = competingLoads.filter(({ kind }) => kinds.includes(kind));
   const together = chosen.filter(({ isLargest }) => isLargest);
-  const run = (name: string, loads: readonly CompetingLoad[], times = 1): Promise<Measurement> =>
-    phase(market, name, loads, steady, times * seconds, findings);
+  const run = (name: string, loads: readonly CompetingLoad[], times = 1): Promise<SteadyClientResult> =>
+    measureUnderLoads(market, name, loads, steady, times * seconds, findings);
 
   const first = await run("quiet at first", []);
-  const alone: [string, Measurement][] = [];
+  const alone: [string, SteadyClientResult][] = [];
   if (!onlyTogether) for (const load of chosen) alone.push([load.name, await run(load.name, [load])]);
   const between = onlyTogether ? first : await run("quiet in between", []);
   const all = kinds.length > 1 ? await run("all at once", together, combinedDurationFactor) : undefined;
   const last = await run("quiet at last", []);
 
-  const slowestMax = Math.max(first.orders.maxMs, last.orders.maxMs) + heartbeatsMax * raftTimes.heartbeatMs;
-  const judge = (name: string, { p99Ms, maxMs }: Times, quietP99Ms: number): void => {
+  const slowestMax =
+    Math.max(first.orders.maxMs, last.orders.maxMs) + extraHeartbeatsMax * raftTimes.heartbeatMs;
+  const judge = (name: string, { p99Ms, maxMs }: LatencyStats, quietP99Ms: number): void => {
     const p99Max = slowdownFactorMax * quietP99Ms;
-    findings.timely(
+    findings.addLateUnless(
       p99Ms <= p99Max,
       `${name}: p99 of orders ${p99Ms} ms, ${p99Max.toFixed(1)} ms are allowed`,
     );
-    findings.timely(maxMs <= slowestMax, `${name}: an order took ${maxMs} ms, ${slowestMax} ms are allowed`);
+    findings.addLateUnless(
+      maxMs <= slowestMax,
+      `${name}: an order took ${maxMs} ms, ${slowestMax} ms are allowed`,
+    );
   };
   // Compare the short measurements with the slower baseline, because a single hiccup of the machine can determine their
   // p99.
@@ -195,9 +205,9 @@ export async function proveOrdersFirst(
   // Compare the long measurement with the median of the three baselines, so that neither a lucky nor a disturbed one
   // sets the limit.
   const [, medianMs = 0] = [first, between, last].map((quiet) => quiet.orders.p99Ms).sort((a, b) => a - b);
-  findings.figure("quiet: median p99 of orders", `${medianMs} ms`);
+  findings.addFigure("quiet: median p99 of orders", `${medianMs} ms`);
   if (all !== undefined) judge("all at once", all.orders, medianMs);
   await market.untilHealthy(healthyWithinMs);
-  for (const end of await market.unexpectedEnds()) findings.faults.push(end);
-  findings.none(await market.differences());
+  for (const end of await market.findUnexpectedExits()) findings.faults.push(end);
+  findings.addFaultIfAny(await market.findReplicaDifferences());
 }

@@ -28,10 +28,10 @@ import { hasPostgres } from "../../src/replication/external/postgres/postgres-cl
 import { proveCatchUp } from "./catch-up.ts";
 import { loadKinds } from "./competing-load.ts";
 import { type EngineServers, proveEngineLog, startEtcd, startPostgres } from "./engine-log.ts";
-import { Findings, formatProof, type ProofReport, proofExitCode } from "./findings.ts";
-import { largeMarket } from "./large-market.ts";
-import { liveMarket, proveLiveStock } from "./live-stock.ts";
-import { type LoadScenario, proveUnderLoad, scenarioMarket } from "./load-scenarios.ts";
+import { Findings, formatProofReport, type ProofReport, proofExitCode } from "./findings.ts";
+import { largeMarketOptions } from "./large-market.ts";
+import { liveStockMarketOptions, proveLiveStock } from "./live-stock.ts";
+import { type LoadScenario, proveUnderLoad, scenarioMarketOptions } from "./load-scenarios.ts";
 import { proveMajorityLost } from "./majority-lost.ts";
 import { proveMemory } from "./memory.ts";
 import { proveOneKey } from "./one-key.ts";
@@ -56,12 +56,12 @@ const { values, positionals } = parseArgs({
     json: { type: "boolean", default: false },
   },
 });
-const numberOr = (given: string | undefined, otherwise: number): number => Number(given ?? otherwise);
-const seconds = numberOr(values.seconds, 120);
-const everythingKills = 5;
+const numberOrDefault = (given: string | undefined, otherwise: number): number => Number(given ?? otherwise);
+const seconds = numberOrDefault(values.seconds, 120);
+const wholeMarketKillCount = 5;
 
 /** One proof to run, on a market that is started just for it. */
-interface Run {
+interface ProofRun {
   readonly name: string;
   readonly market?: MarketOptions;
   /** Starts the etcd or PostgreSQL servers that store the market's log, if it does not use the built-in log. */
@@ -69,28 +69,32 @@ interface Run {
   readonly prove: (market: Market, findings: Findings, engine?: EngineServers) => Promise<void>;
 }
 
-function underLoad(name: string, scenario: LoadScenario, market: MarketOptions = {}): Run {
+function loadScenarioRun(name: string, scenario: LoadScenario, market: MarketOptions = {}): ProofRun {
   return {
     name,
-    market: { ...scenarioMarket, ...market },
+    market: { ...scenarioMarketOptions, ...market },
     prove: (started, findings) => proveUnderLoad(started, scenario, findings),
   };
 }
 
-function leaderKills(): readonly Run[] {
+function leaderKillRuns(): readonly ProofRun[] {
   const rate = Number(values.rate);
   const writers = Number(values.clients);
   const load = { writers, readers: 2, crossReaders: 0, pipelinedEveryMs: 0, rate, readRate: rate / 2 };
-  const kills = numberOr(values.kills, 20);
+  const kills = numberOrDefault(values.kills, 20);
   const restMs = (seconds * 1_000) / kills;
   const market = { frontends: 1 };
   return [
-    underLoad("leader-kills", { ...load, restMs, faults: { "killed leader": kills } }, market),
-    underLoad("everything-killed", { ...load, faults: { "killed market": everythingKills } }, market),
+    loadScenarioRun("leader-kills", { ...load, restMs, faults: { "killed leader": kills } }, market),
+    loadScenarioRun(
+      "everything-killed",
+      { ...load, faults: { "killed market": wholeMarketKillCount } },
+      market,
+    ),
   ];
 }
 
-function frontEnds(): readonly Run[] {
+function frontEndRuns(): readonly ProofRun[] {
   const some = (share: number): number => Math.round(Number(values.pauses) * share);
   const faults = {
     "paused leader": some(0.25),
@@ -98,7 +102,7 @@ function frontEnds(): readonly Run[] {
     "paused leader and front-end": some(0.2),
     "paused catalog": some(0.25),
   };
-  const kills = numberOr(values.kills, 40) / 2;
+  const kills = numberOrDefault(values.kills, 40) / 2;
   const killed = {
     "killed leader": Math.ceil(kills),
     "leader killed while a front-end was paused": Math.floor(kills),
@@ -108,17 +112,17 @@ function frontEnds(): readonly Run[] {
   const many = { writers: 32, readers: 8, crossReaders: 4, pipelinedEveryMs: 10 };
   const paced = { writers: 16, readers: 4, crossReaders: 2, rate: 500, readRate: 300, pipelinedEveryMs: 25 };
   const scenarios: Readonly<Record<string, LoadScenario>> = {
-    undisturbed: { ...many, orders: numberOr(values.orders, 100_000) },
+    undisturbed: { ...many, orders: numberOrDefault(values.orders, 100_000) },
     pauses: { ...paced, faults },
     "leader-kills": { ...paced, faults: killed },
     transfers: { ...paced, faults: deposed, awaitsTransfers: true },
   };
   return Object.entries(scenarios)
     .filter(([name]) => values.only?.includes(name) !== false)
-    .map(([name, scenario]) => underLoad(`front-ends, ${name}`, { ...scenario, falsifies: true }));
+    .map(([name, scenario]) => loadScenarioRun(`front-ends, ${name}`, { ...scenario, falsifies: true }));
 }
 
-function pauses(): readonly Run[] {
+function pausedLeaderRuns(): readonly ProofRun[] {
   // Use only a few items, so that the same ones are read and ordered all the time.
   const directReaders = { items: ["north-01", "east-01", "south-01"], readersPerReplica: 4, askEveryMs: 10 };
   const load = {
@@ -130,10 +134,10 @@ function pauses(): readonly Run[] {
     pipelinedEveryMs: 25,
   };
   const faults = { "deposed leader": Number(values.times) };
-  return [underLoad("pauses", { ...load, directReaders, faults, falsifies: true })];
+  return [loadScenarioRun("pauses", { ...load, directReaders, faults, falsifies: true })];
 }
 
-function deadParts(): readonly Run[] {
+function deadProcessRuns(): readonly ProofRun[] {
   const kinds = [
     "paused catalog",
     "paused front-end",
@@ -147,11 +151,11 @@ function deadParts(): readonly Run[] {
   const each = Math.max(1, Math.round((seconds * 1_000) / (restMs + 1_000) / kinds.length));
   const faults = Object.fromEntries(kinds.map((kind) => [kind, each]));
   const load = { writers: 16, readers: 8, crossReaders: 0, rate: 400, readRate: 200, pipelinedEveryMs: 0 };
-  return [underLoad("dead-parts", { ...load, restMs, faults, ports: "public" })];
+  return [loadScenarioRun("dead-parts", { ...load, restMs, faults, ports: "public" })];
 }
 
-function catchUp(by: "log" | "copy"): Run {
-  const orders = numberOr(values.orders, 100_000);
+function catchUpRun(by: "log" | "copy"): ProofRun {
+  const orders = numberOrDefault(values.orders, 100_000);
   // To force a state copy, retain almost no log, so that the returning replica cannot catch up from it.
   const market = by === "copy" ? { logKeep: 0, logSegment: 0.0625 } : {};
   return {
@@ -165,27 +169,31 @@ function catchUp(by: "log" | "copy"): Run {
  * Defines the orders-first proof. It uses a temporary market, or the one in `--data`, which is created if necessary and
  * kept.
  */
-function ordersFirst(): Run {
+function ordersFirstRun(): ProofRun {
   const unknown = values.only?.find((name) => !loadKinds.some((kind) => kind === name));
   if (unknown !== undefined) {
     console.error(`--only ${unknown}: say one of ${loadKinds.join(", ")}.`);
     process.exit(2);
   }
   const kinds = loadKinds.filter((kind) => values.only?.includes(kind) !== false);
-  const options = { orders: numberOr(values.orders, 200_000), seconds: numberOr(values.seconds, 10), kinds };
+  const options = {
+    orders: numberOrDefault(values.orders, 200_000),
+    seconds: numberOrDefault(values.seconds, 10),
+    kinds,
+  };
   const directory = values.data ?? mkdtempSync(join(tmpdir(), "bazaar-orders-first-"));
   if (values.data === undefined) {
     process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
   }
   return {
     name: "orders-first",
-    market: largeMarket(directory, Number(values.items)),
+    market: largeMarketOptions(directory, Number(values.items)),
     prove: (market, findings) => proveOrdersFirst(market, options, findings),
   };
 }
 
-function engineLogs(): readonly Run[] {
-  const seed = numberOr(values.seed, randomInt(2 ** 32));
+function externalLogRuns(): readonly ProofRun[] {
+  const seed = numberOrDefault(values.seed, randomInt(2 ** 32));
   const engines = {
     etcd: { isThere: hasEtcd, engine: startEtcd },
     postgres: { isThere: hasPostgres, engine: () => startPostgres() },
@@ -196,46 +204,46 @@ function engineLogs(): readonly Run[] {
     .filter(([, { isThere }]) => isThere)
     .map(([name, { engine }]) => ({
       name: `engine-log, ${name}`,
-      market: scenarioMarket,
+      market: scenarioMarketOptions,
       engine,
       prove: (market, findings, servers) =>
         proveEngineLog(market, present(servers, "an engine"), { seconds, seed }, findings),
     }));
 }
 
-const proofs: Readonly<Record<string, () => readonly Run[]>> = {
-  "leader-kills": leaderKills,
+const runsByProofName: Readonly<Record<string, () => readonly ProofRun[]>> = {
+  "leader-kills": leaderKillRuns,
   "one-key": () => [
     {
       name: "one-key",
       prove: (market, findings) => proveOneKey(market, { copies: 200, rounds: 4 }, findings),
     },
   ],
-  pauses,
+  pauses: pausedLeaderRuns,
   memory: () => [
     {
       name: "memory",
       prove: (market, findings) =>
-        proveMemory(market, { orders: numberOr(values.orders, 2_000_000) }, findings),
+        proveMemory(market, { orders: numberOrDefault(values.orders, 2_000_000) }, findings),
     },
   ],
-  "front-ends": frontEnds,
-  "catch-up": () => [catchUp("log"), catchUp("copy")],
-  "dead-parts": deadParts,
-  "orders-first": () => [ordersFirst()],
+  "front-ends": frontEndRuns,
+  "catch-up": () => [catchUpRun("log"), catchUpRun("copy")],
+  "dead-parts": deadProcessRuns,
+  "orders-first": () => [ordersFirstRun()],
   "live-stock": () => [
     {
       name: "live-stock",
-      market: liveMarket,
+      market: liveStockMarketOptions,
       prove: (market, findings) =>
         proveLiveStock(
           market,
-          { pages: Number(values.pages), seconds: numberOr(values.seconds, 30) },
+          { pages: Number(values.pages), seconds: numberOrDefault(values.seconds, 30) },
           findings,
         ),
     },
   ],
-  "engine-log": engineLogs,
+  "engine-log": externalLogRuns,
   "majority-lost": () => [
     {
       name: "majority-lost",
@@ -245,9 +253,9 @@ const proofs: Readonly<Record<string, () => readonly Run[]>> = {
 };
 
 const [name = ""] = positionals;
-const runs = Object.hasOwn(proofs, name) ? proofs[name]?.() : undefined;
+const runs = Object.hasOwn(runsByProofName, name) ? runsByProofName[name]?.() : undefined;
 if (runs === undefined) {
-  console.error(`Name a proof: ${Object.keys(proofs).join(", ")}.`);
+  console.error(`Name a proof: ${Object.keys(runsByProofName).join(", ")}.`);
   process.exit(2);
 }
 const reports: ProofReport[] = [];
@@ -266,9 +274,9 @@ for (const { name: title, market: options, engine, prove } of runs) {
   }
   reports.push(findings.report);
   // The proofs take a long time, so print each result as soon as it is ready.
-  if (runs.length > 1) console.error(formatProof(findings.report));
+  if (runs.length > 1) console.error(formatProofReport(findings.report));
 }
 process.stdout.write(
-  values.json ? `${JSON.stringify(reports, undefined, 2)}\n` : reports.map(formatProof).join("\n"),
+  values.json ? `${JSON.stringify(reports, undefined, 2)}\n` : reports.map(formatProofReport).join("\n"),
 );
 process.exitCode = Math.max(0, ...reports.map(proofExitCode));

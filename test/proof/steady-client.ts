@@ -6,7 +6,7 @@
 import { Agent, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 
-export interface Pace {
+export interface RequestPace {
   /** Requests per second. */
   readonly rate: number;
   /** One request in this many cancels an old order; all others place an order. */
@@ -17,20 +17,20 @@ export interface Pace {
   readonly nextOrder: () => unknown;
 }
 
-export interface Times {
+export interface LatencyStats {
   readonly count: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly maxMs: number;
 }
 
-export interface Measurement {
-  readonly orders: Times;
-  readonly cancellations: Times;
+export interface SteadyClientResult {
+  readonly orders: LatencyStats;
+  readonly cancellations: LatencyStats;
   /** The number of failed requests, keyed by kind of request, HTTP status and error reason. */
   readonly refusals: ReadonlyMap<string, number>;
   /** How long after their due time this client managed to send its requests. */
-  readonly lateness: Times;
+  readonly lateness: LatencyStats;
 }
 
 /**
@@ -39,7 +39,7 @@ export interface Measurement {
  */
 const warmUpMs = 2_000;
 /** The request timeout. It is longer than a front-end waits before it answers 504 (outcome unknown). */
-const answerWithinMs = 15_000;
+const requestTimeoutMs = 15_000;
 
 interface Reply {
   readonly status: number;
@@ -47,12 +47,12 @@ interface Reply {
 }
 
 /** Posts a JSON body. Resolves with status 0 if the connection broke or the request timed out. */
-function post(port: number, agent: Agent, path: string, body: unknown): Promise<Reply> {
+function postJson(port: number, agent: Agent, path: string, body: unknown): Promise<Reply> {
   const text = JSON.stringify(body);
   const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(text) };
   return new Promise((resolve) => {
     const failed = (error: Error): void => resolve({ status: 0, body: error.message });
-    const signal = AbortSignal.timeout(answerWithinMs);
+    const signal = AbortSignal.timeout(requestTimeoutMs);
     const options = { host: "127.0.0.1", port, agent, path, method: "POST", headers, signal };
     const sent = request(options, (reply) => {
       let said = "";
@@ -67,17 +67,17 @@ function post(port: number, agent: Agent, path: string, body: unknown): Promise<
   });
 }
 
-function refusalOf({ status, body }: Reply): string | undefined {
+function describeFailure({ status, body }: Reply): string | undefined {
   if (status === 200) return undefined;
   const reason = /"reason":"([^"]*)"/.exec(body)?.[1];
   // An earlier run on the same market may have cancelled this order.
   return reason === "already-cancelled" ? undefined : `${status} ${reason ?? body}`;
 }
 
-export const timesText = ({ p50Ms, p99Ms, maxMs }: Times): string =>
+export const formatLatencies = ({ p50Ms, p99Ms, maxMs }: LatencyStats): string =>
   `p50 ${p50Ms}, p99 ${p99Ms}, max ${maxMs} ms`;
 
-export function timesOf(ms: readonly number[]): Times {
+export function summarizeLatencies(ms: readonly number[]): LatencyStats {
   const sorted = [...ms].sort((a, b) => a - b);
   const at = (share: number): number => {
     const value = sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
@@ -90,7 +90,11 @@ export function timesOf(ms: readonly number[]): Times {
  * Sends requests at the given pace for `seconds`, after a warm-up, and measures their latency. Resolves when every
  * request has been answered or has timed out.
  */
-export async function measure(port: number, pace: Pace, seconds: number): Promise<Measurement> {
+export async function runSteadyClient(
+  port: number,
+  pace: RequestPace,
+  seconds: number,
+): Promise<SteadyClientResult> {
   const agent = new Agent({ keepAlive: true });
   const started = performance.now();
   const countsFrom = started + warmUpMs;
@@ -102,10 +106,10 @@ export async function measure(port: number, pace: Pace, seconds: number): Promis
   const send = async (number: number, due: number): Promise<void> => {
     const cancels = number % pace.cancelEvery === pace.cancelEvery - 1;
     const reply = cancels
-      ? await post(port, agent, `/orders/${pace.nextOld()}/cancel`, {})
-      : await post(port, agent, "/orders", pace.nextOrder());
+      ? await postJson(port, agent, `/orders/${pace.nextOld()}/cancel`, {})
+      : await postJson(port, agent, "/orders", pace.nextOrder());
     if (due >= countsFrom) (cancels ? cancellations : orders).push(performance.now() - due);
-    const refusal = refusalOf(reply);
+    const refusal = describeFailure(reply);
     if (refusal === undefined) return;
     const named = `${cancels ? "cancellation" : "order"}: ${refusal}`;
     refusals.set(named, (refusals.get(named) ?? 0) + 1);
@@ -120,9 +124,9 @@ export async function measure(port: number, pace: Pace, seconds: number): Promis
   await Promise.all(underWay);
   agent.destroy();
   return {
-    orders: timesOf(orders),
-    cancellations: timesOf(cancellations),
+    orders: summarizeLatencies(orders),
+    cancellations: summarizeLatencies(cancellations),
     refusals,
-    lateness: timesOf(lateness),
+    lateness: summarizeLatencies(lateness),
   };
 }

@@ -1,3 +1,8 @@
-import { isFullDepth, testHistories } from "./histories.test-support.ts";
+import { isFullDepth, testSimulatedHistories } from "./histories.test-support.ts";
 
-testHistories({ from: 1e6, hasEngine: true, seeds: isFullDepth ? 300 : 2, seconds: isFullDepth ? 30 : 20 });
+testSimulatedHistories({
+  from: 1e6,
+  hasEngine: true,
+  seeds: isFullDepth ? 300 : 2,
+  seconds: isFullDepth ? 30 : 20,
+});

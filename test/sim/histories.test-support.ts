@@ -9,7 +9,7 @@ import { testSeed } from "../../scripts/test-seed.ts";
 
 export const isFullDepth = process.env.BAZAAR_TEST_DEPTH === "full";
 
-interface Histories {
+interface SimulationTestOptions {
   /** The first simulation seed. The test run's own seed is added to it. */
   readonly from: number;
   readonly seeds: number;
@@ -17,7 +17,7 @@ interface Histories {
   readonly hasEngine: boolean;
 }
 
-export function testHistories({ from, seeds, seconds, hasEngine }: Histories): void {
+export function testSimulatedHistories({ from, seeds, seconds, hasEngine }: SimulationTestOptions): void {
   const log = hasEngine ? "an external engine" : "the embedded log";
   test(`${seeds} simulated runs of ${seconds} virtual seconds with random faults on ${log} violate none of Bazaar's guarantees`, async () => {
     const options = {

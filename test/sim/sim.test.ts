@@ -1,19 +1,19 @@
 /** Runs the whole system in the simulator, with the seeds that once found a bug and with a few others. */
 import assert from "node:assert/strict";
 import { runTasks } from "../../lab/sim/runner.ts";
-import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts";
-import { testHistories } from "./histories.test-support.ts";
+import { byDepth, isQuickRun, longTest } from "../../src/lib/depth.test-support.ts";
+import { testSimulatedHistories } from "./histories.test-support.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 
 /** Seeds that simulate more than this many seconds run only at full depth, because together they take a minute. */
-const secondsMax = byDepth(30, 30, Number.POSITIVE_INFINITY);
+const simulatedSecondsMax = byDepth(30, 30, Number.POSITIVE_INFINITY);
 
 longTest(
   "the whole-system simulation passes with every seed that once exposed a violated guarantee",
   async () => {
     const broken: string[] = [];
     const tasks = keptSeeds
-      .filter(({ seconds }) => seconds <= secondsMax)
+      .filter(({ seconds }) => seconds <= simulatedSecondsMax)
       .map(({ seed, seconds: virtual }) => {
         return { seed, ms: virtual * 1_000, faults: true, traced: false };
       });
@@ -30,4 +30,4 @@ longTest(
 );
 
 // Only at the quick depth: at the other depths, histories.test.ts runs such simulations.
-if (isQuick) testHistories({ from: 2e6, hasEngine: false, seeds: 1, seconds: 10 });
+if (isQuickRun) testSimulatedHistories({ from: 2e6, hasEngine: false, seeds: 1, seconds: 10 });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clientPackage, projectWith, serverPackage, writeFiles } from "./project.ts";
+import { clientPackage, createProjectWith, serverPackage, writeFiles } from "./project.ts";
 
-const shopTest = `
+const jestTestSource = `
 const { startMarket } = require("bazaar/testing");
 const { BazaarClient, ClientFailure, signBuyerToken } = require("bazaar-client");
 
@@ -21,14 +21,14 @@ test("a buyer holds a mug", async () => {
 `;
 
 test("Jest with its default configuration can load bazaar/testing and bazaar-client and sign a buyer's token, in node and jsdom", async (t) => {
-  const project = await projectWith(
+  const project = await createProjectWith(
     t,
     "jest@30.5.2",
     "jest-environment-jsdom@30.5.2",
     serverPackage,
     clientPackage,
   );
-  writeFiles(project, { "shop.test.js": shopTest });
+  writeFiles(project, { "shop.test.js": jestTestSource });
   for (const environment of ["node", "jsdom"])
     assert.match(
       await project.run(`node_modules/.bin/jest --cacheDirectory cache --env ${environment} 2>&1`),

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { root } from "../processes/terminal.test-support.ts";
-import { clientPackage, installWithinMs, projectWith, writeFiles } from "./project.ts";
+import { clientPackage, createProjectWith, installTimeoutMs, writeFiles } from "./project.ts";
 
-const shop = `
+const shopProgramSource = `
 import { startMarket } from "bazaar/testing";
 import { BazaarClient } from "bazaar-client";
 
@@ -17,15 +17,18 @@ client.close();
 for (const [manager, version] of Object.entries({ yarn: "1.22.22", pnpm: "12.31.0" }))
   test(`bazaar and bazaar-client, installed with ${manager}, start a market and place an order`, async (t) => {
     // Provide node-gyp, or Yarn would install it globally: Yarn looks for npm's copy only beside the system's Node.
-    const tools = await projectWith(t, `${manager}@${version}`, "node-gyp@13.2.0", clientPackage);
+    const tools = await createProjectWith(t, `${manager}@${version}`, "node-gyp@13.2.0", clientPackage);
     await tools.run(`git clone --quiet --bare --depth 1 'file://${root}' bazaar.git`);
-    const project = await projectWith(t);
+    const project = await createProjectWith(t);
     const commit = (await tools.run("git -C bazaar.git rev-parse HEAD")).trim();
     const url = `git+file://${tools.directory}/bazaar.git#${commit}`;
     const allowBuilds = { [`bazaar@${url}`]: true, "better-sqlite3": false };
-    writeFiles(project, { "shop.mjs": shop, "pnpm-workspace.yaml": JSON.stringify({ allowBuilds }) });
+    writeFiles(project, {
+      "shop.mjs": shopProgramSource,
+      "pnpm-workspace.yaml": JSON.stringify({ allowBuilds }),
+    });
     const settings = `cd '${tools.directory}'; export PATH="$PWD/node_modules/.bin:$PATH" XDG_CACHE_HOME="$PWD" XDG_DATA_HOME="$PWD" \
       YARN_REGISTRY=$(npm config get registry) YARN_DISABLE_SELF_UPDATE_CHECK=true; cd -`;
-    await project.run(`${settings}; ${manager} add '${url}' '${tools.directory}'/*.tgz`, installWithinMs);
+    await project.run(`${settings}; ${manager} add '${url}' '${tools.directory}'/*.tgz`, installTimeoutMs);
     assert.equal(await project.run("node shop.mjs"), "placed\n");
   });

@@ -8,7 +8,7 @@ import type { TestContext } from "node:test";
 import { cleanUp } from "../processes/market.test-support.ts";
 import { root, Terminal } from "../processes/terminal.test-support.ts";
 
-export const installWithinMs = 400_000;
+export const installTimeoutMs = 400_000;
 
 /** The folders of Bazaar's two npm packages. Their content comes from the most recent build. */
 export const serverPackage = root;
@@ -18,7 +18,7 @@ export const clientPackage = join(root, "dist/client");
  * Creates a project and installs `packages`. Each is a `name@version`, or a folder, which is packed and installed as a
  * tarball.
  */
-export async function projectWith(t: TestContext, ...packages: readonly string[]): Promise<Terminal> {
+export async function createProjectWith(t: TestContext, ...packages: readonly string[]): Promise<Terminal> {
   const project = new Terminal("empty");
   cleanUp(t, () => project.close());
   writeFiles(project, { "package.json": '{ "private": true }' });
@@ -32,7 +32,7 @@ export async function projectWith(t: TestContext, ...packages: readonly string[]
   if (words.length > 0)
     await project.run(
       `npm install --prefer-offline --no-audit --ignore-scripts ${words.join(" ")}`,
-      installWithinMs,
+      installTimeoutMs,
     );
   return project;
 }

@@ -6,9 +6,9 @@ import { BazaarClient } from "../../src/client/client.ts";
 import { startFakeService } from "../../src/client/fake-service.test-support.ts";
 import { startMarket } from "../processes/market.test-support.ts";
 import { root } from "../processes/terminal.test-support.ts";
-import { clientPackage, projectWith, writeFiles } from "./project.ts";
+import { clientPackage, createProjectWith, writeFiles } from "./project.ts";
 
-const worker = `
+const workerSource = `
 import { BazaarClient, signBuyerToken } from "bazaar-client";
 
 export default {
@@ -29,7 +29,7 @@ export default {
 };
 `;
 
-const configuration = (date: string, flags: readonly string[]): string => `
+const workerdConfig = (date: string, flags: readonly string[]): string => `
 using Workerd = import "/workerd/workerd.capnp";
 const config :Workerd.Config = (
   services = [
@@ -43,8 +43,8 @@ const config :Workerd.Config = (
 `;
 
 test("in a Cloudflare Worker, the client places orders, signs a buyer's token, and reports a lost reply as an unknown outcome", async (t) => {
-  const project = await projectWith(t, "workerd@1.20261211.1", clientPackage);
-  writeFiles(project, { "worker.js": worker });
+  const project = await createProjectWith(t, "workerd@1.20261211.1", clientPackage);
+  writeFiles(project, { "worker.js": workerSource });
   await project.run(`'${root}node_modules/.bin/esbuild' worker.js --bundle --format=esm --outfile=bundle.js`);
   const token = "token-of-the-operator";
   const { url } = await startMarket(t, { standalone: true, environment: { BAZAAR_TOKEN: token } });
@@ -57,8 +57,10 @@ test("in a Cloudflare Worker, the client places orders, signs a buyer's token, a
   for (const date of ["2024-09-23", "2026-01-01", "2026-12-01"])
     for (const flag of ["nodejs_compat", "no_nodejs_compat"])
       await t.test(`the client works with compatibility date ${date} and ${flag}`, async () => {
-        writeFiles(project, { "shop.capnp": configuration(date, [flag]) });
-        const { child, said } = project.type("node_modules/.bin/workerd serve shop.capnp --control-fd 1");
+        writeFiles(project, { "shop.capnp": workerdConfig(date, [flag]) });
+        const { child, said } = project.spawnCommand(
+          "node_modules/.bin/workerd serve shop.capnp --control-fd 1",
+        );
         const port = await eventually("workerd's port", () => {
           assert.equal(child.exitCode, null, said.stderr);
           return /"port":(\d+)/.exec(said.stdout)?.[1];

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { BazaarClient } from "bazaar";
 
-const hesitate = (): Promise<void> => sleep(2_000 + 10_000 * Math.random());
+const pauseRandomly = (): Promise<void> => sleep(2_000 + 10_000 * Math.random());
 
 /**
  * Simulates one buyer, who waits in the queue and then holds a random shoe size. Two in three buyers pay at the mock
@@ -23,12 +23,12 @@ export async function simulateBuyer(shopUrl: string): Promise<void> {
   try {
     const turn = await market.waitInQueue(session.sale);
     if (turn.kind !== "admitted") return;
-    await hesitate();
+    await pauseRandomly();
     const sizes = (await market.allItems()).filter(({ quantity }) => quantity > 0);
     const size = sizes[Math.floor(Math.random() * sizes.length)];
     const basket = size && (await market.hold({ name: size.name, quantity: 1, ticket: turn.ticket }));
     if (basket?.kind !== "held") return;
-    await hesitate();
+    await pauseRandomly();
     if (Math.random() < 1 / 3) return void (await market.releaseHold(basket.hold.id));
     const checkout = await (await askShop("POST", `/checkout?hold=${basket.hold.id}`)).text();
     await fetch(checkout, { method: "POST", body: "method=card", redirect: "manual" });

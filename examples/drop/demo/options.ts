@@ -16,7 +16,7 @@ export const usage = `npm run drop -- [flags]
   --crowd N           simulated buyers who compete with you (0)
   --stripe            pay at Stripe, with the test keys in STRIPE_SECRET_KEY and STRIPE_WEBHOOK_SECRET`;
 
-function integerFlag(flag: string, text: string, min: number, max: number): number {
+function parseIntegerFlag(flag: string, text: string, min: number, max: number): number {
   if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
   throw new Error(`--${flag} must be an integer from ${min} to ${max}, not "${text}".`);
 }
@@ -34,7 +34,7 @@ export function readOptions(): Options | undefined {
     },
   });
   if (values.help) return undefined;
-  const crowd = integerFlag("crowd", values.crowd, 0, 500);
+  const crowd = parseIntegerFlag("crowd", values.crowd, 0, 500);
   const { STRIPE_SECRET_KEY: key = "", STRIPE_WEBHOOK_SECRET: secret } = process.env;
   if (values.stripe && crowd > 0) throw new Error("--crowd pays only at the stand-in. Leave out --stripe.");
   if (values.stripe && !(/^[sr]k_test_/.test(key) && secret))
@@ -43,9 +43,9 @@ export function readOptions(): Options | undefined {
         "because this market is removed in the end.",
     );
   return {
-    port: integerFlag("port", values.port, 1, 65_535),
+    port: parseIntegerFlag("port", values.port, 1, 65_535),
     data: values.data,
-    opensIn: integerFlag("opens-in", values["opens-in"], 0, 86_400),
+    opensIn: parseIntegerFlag("opens-in", values["opens-in"], 0, 86_400),
     crowd,
     usesStripe: values.stripe,
   };

@@ -1,16 +1,16 @@
 /** The HTML pages of the mock Stripe server: one where a buyer pays, and one that lists the payments. */
 import { formatMoney } from "../shop/currency.ts";
-import { balanceOf, isComplete, type Session, totalOf } from "./stand-in-session.ts";
+import { isComplete, netBalanceMinor, type Session, sessionTotalMinor } from "./stand-in-session.ts";
 
 const escapeHtml = (text: string): string => text.replace(/[&<>"]/g, (one) => `&#${one.charCodeAt(0)};`);
 
-const input = (name: string, label: string, value = ""): string =>
+const inputHtml = (name: string, label: string, value = ""): string =>
   `<label>${label} <input name="${name}" value="${value}"></label>`;
 
-const button = (name: string, value: string, label: string): string =>
+const buttonHtml = (name: string, value: string, label: string): string =>
   `<button name="${name}" value="${value}">${label}</button>`;
 
-const page = (title: string, content: string): string => `<!doctype html>
+const pageHtml = (title: string, content: string): string => `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
@@ -35,21 +35,21 @@ const page = (title: string, content: string): string => `<!doctype html>
 export function checkoutPage(session: Session): string {
   const { shipping, discount, currency } = session;
   const code = session.takesCode
-    ? `<form method="post">${input("code", "Promotion code (TEN or FREE)")}<button>Apply</button></form>`
+    ? `<form method="post">${inputHtml("code", "Promotion code (TEN or FREE)")}<button>Apply</button></form>`
     : "";
   const address = session.takesAddress
-    ? input("name", "Name", "Erika Muster") +
-      input("line1", "Street", "Heidestr. 17") +
-      input("city", "City", "Berlin")
+    ? inputHtml("name", "Name", "Erika Muster") +
+      inputHtml("line1", "Street", "Heidestr. 17") +
+      inputHtml("city", "City", "Berlin")
     : "";
   const choice =
     session.state === "open" && session.expiresAtMs > Date.now()
-      ? `${code}<form method="post">${address}${button("method", "card", "Pay by card")}${button("method", "debit", "Pay by bank debit")}</form>
+      ? `${code}<form method="post">${address}${buttonHtml("method", "card", "Pay by card")}${buttonHtml("method", "debit", "Pay by bank debit")}</form>
         <p>A bank debit waits until you decide it in the <a href="/">list of payments</a>.</p>`
       : "<p>This checkout is over.</p>";
-  return page(
+  return pageHtml(
     "Pay",
-    `<p>${escapeHtml(session.title)}</p><h1>${formatMoney(totalOf(session), currency)}</h1>
+    `<p>${escapeHtml(session.title)}</p><h1>${formatMoney(sessionTotalMinor(session), currency)}</h1>
     <p>Shipping ${formatMoney(shipping, currency)}, discount ${formatMoney(discount, currency)}</p>${choice}
     <p><a href="${escapeHtml(session.cancelUrl)}">Back to the shop</a></p>`,
   );
@@ -59,21 +59,22 @@ function paymentRow(session: Session): string {
   const count = (which: "sent" | "accepted"): number =>
     session.callbacks.reduce((sum, one) => sum + one[which], 0);
   const bank =
-    button("action", "succeeded", "The money arrives") + button("action", "failed", "The debit fails");
+    buttonHtml("action", "succeeded", "The money arrives") +
+    buttonHtml("action", "failed", "The debit fails");
   const refunds = session.refunds.map(
     (one) => `<br>Refund of ${formatMoney(one.amount, one.currency)} ${one.status}`,
   );
-  return `<li><p><b>${formatMoney(totalOf(session), session.currency)} ${session.state}</b>: ${escapeHtml(session.title)}<br>
+  return `<li><p><b>${formatMoney(sessionTotalMinor(session), session.currency)} ${session.state}</b>: ${escapeHtml(session.title)}<br>
     ${session.payment}<br>${count("accepted")} of ${count("sent")} callbacks accepted${refunds.join("")}</p>
     <form method="post" action="/payments/${session.id}">
-    ${session.state === "processing" ? bank : ""}${button("action", "repeat", "Repeat the callbacks")}</form></li>`;
+    ${session.state === "processing" ? bank : ""}${buttonHtml("action", "repeat", "Repeat the callbacks")}</form></li>`;
 }
 
 export function paymentsPage(sessions: readonly Session[]): string {
   const rows = sessions.filter(isComplete).map(paymentRow);
-  return page(
+  return pageHtml(
     "Payments",
-    `<h1>Payments</h1><p>Balance: ${formatMoney(balanceOf(sessions), sessions[0]?.currency ?? "eur")}</p>
+    `<h1>Payments</h1><p>Balance: ${formatMoney(netBalanceMinor(sessions), sessions[0]?.currency ?? "eur")}</p>
     <ul>${rows.reverse().join("") || "<li><p>None yet.</p></li>"}</ul>`,
   );
 }

@@ -43,15 +43,16 @@ export interface Session {
   state: "open" | "expired" | "processing" | "failed" | "paid" | "refunded";
 }
 
-export const totalOf = ({ subtotal, shipping, discount }: Session): number => subtotal + shipping - discount;
+export const sessionTotalMinor = ({ subtotal, shipping, discount }: Session): number =>
+  subtotal + shipping - discount;
 
 export const isComplete = ({ state }: Session): boolean => state !== "open" && state !== "expired";
 
 const amountReceived = (session: Session): number =>
-  session.state === "paid" || session.state === "refunded" ? totalOf(session) : 0;
+  session.state === "paid" || session.state === "refunded" ? sessionTotalMinor(session) : 0;
 
 /** Returns the money received for these sessions, minus the refunds that have not failed. The mock charges no fees. */
-export function balanceOf(sessions: readonly Session[]): number {
+export function netBalanceMinor(sessions: readonly Session[]): number {
   const refunds = sessions.flatMap((one) => one.refunds).filter(({ status }) => status !== "failed");
   return (
     sessions.reduce((sum, one) => sum + amountReceived(one), 0) -
@@ -62,7 +63,7 @@ export function balanceOf(sessions: readonly Session[]): number {
 /**
  * Creates a session from the form fields of `POST /v1/checkout/sessions`. Throws if a field is missing or out of range.
  */
-export function sessionOf(form: URLSearchParams, id: string, payment: string): Session {
+export function parseSessionForm(form: URLSearchParams, id: string, payment: string): Session {
   const field = (name: string): string => {
     const value = form.get(name);
     if (value === null) throw new Error(`${name} is missing.`);
@@ -109,7 +110,7 @@ export function sessionOf(form: URLSearchParams, id: string, payment: string): S
 }
 
 /** Maps a session's state to its PaymentIntent's status. As at Stripe, a refunded payment is still "succeeded". */
-const intentStatus = {
+const intentStatusByState = {
   processing: "processing",
   failed: "requires_payment_method",
   paid: "succeeded",
@@ -117,35 +118,35 @@ const intentStatus = {
 } as const;
 
 /** Returns the session's PaymentIntent, or `null` if the buyer has not paid yet or there is nothing to pay. */
-export function intentObject(
+export function toStripePaymentIntent(
   session: Session,
 ): { readonly id: string; readonly [field: string]: unknown } | null {
   const { payment: id, state, paymentMetadata: metadata } = session;
-  if (state === "open" || state === "expired" || totalOf(session) === 0) return null;
+  if (state === "open" || state === "expired" || sessionTotalMinor(session) === 0) return null;
   return {
     id,
     object: "payment_intent",
-    status: intentStatus[state],
-    amount: totalOf(session),
+    status: intentStatusByState[state],
+    amount: sessionTotalMinor(session),
     amount_received: amountReceived(session),
     metadata,
   };
 }
 
 /** Returns the session in Stripe's format. With `expands`, it contains the PaymentIntent instead of its id. */
-export function sessionObject(session: Session, expands = false): object {
+export function toStripeSession(session: Session, expands = false): object {
   const { id, subtotal, shipping, discount, currency, metadata, recipient = null, state } = session;
-  const intent = intentObject(session);
+  const intent = toStripePaymentIntent(session);
   const paid = intent?.status === "succeeded" ? "paid" : "unpaid";
   return {
     id,
     object: "checkout.session",
     status: isComplete(session) ? "complete" : state,
     expires_at: session.expiresAtMs / 1_000,
-    payment_status: totalOf(session) === 0 ? "no_payment_required" : paid,
+    payment_status: sessionTotalMinor(session) === 0 ? "no_payment_required" : paid,
     payment_intent: expands ? intent : (intent?.id ?? null),
     amount_subtotal: subtotal,
-    amount_total: totalOf(session),
+    amount_total: sessionTotalMinor(session),
     total_details: { amount_discount: discount, amount_shipping: shipping, amount_tax: 0 },
     collected_information: { shipping_details: recipient },
     currency,

@@ -15,11 +15,11 @@ import { type Options, readOptions, usage } from "./options.ts";
 import { StripeStandIn } from "./stripe-stand-in.ts";
 
 const localPath = (path: string): string => join(import.meta.dirname, path);
-const children = new Map<ChildProcess, Promise<unknown>>();
+const childExits = new Map<ChildProcess, Promise<unknown>>();
 const stopRequest = Promise.withResolvers<void>();
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => stopRequest.resolve());
 process.on("exit", () => {
-  for (const child of children.keys()) child.kill();
+  for (const child of childExits.keys()) child.kill();
 });
 
 /** Starts a program, and resolves to the address in its `ready` line. If the program exits, the whole demo stops. */
@@ -37,7 +37,7 @@ function startProgram(
     stdio: ["ignore", "pipe", "inherit"],
   });
   const exited = once(child, "exit").then(() => stopRequest.reject(new Error(`The ${name} has stopped.`)));
-  children.set(child, exited);
+  childExits.set(child, exited);
   return new Promise((resolve) => {
     createInterface(child.stdout).on("line", (line) => {
       const [, url] = /^ready.*: (http\S+)$/.exec(line) ?? [];
@@ -47,7 +47,7 @@ function startProgram(
   });
 }
 
-async function start({ port, data, opensIn, crowd, usesStripe }: Options): Promise<void> {
+async function startDemo({ port, data, opensIn, crowd, usesStripe }: Options): Promise<void> {
   const shopUrl = `http://127.0.0.1:${port}`;
   const probe = createServer().listen(port, "127.0.0.1");
   await once(probe, "listening").catch((error: Error) => {
@@ -96,7 +96,7 @@ async function start({ port, data, opensIn, crowd, usesStripe }: Options): Promi
     simulateBuyer(shopUrl).catch((error: unknown) => console.error(`a simulated buyer gave up: ${error}`));
 }
 
-function prepare(): Options {
+function readOptionsAndCreateDirectory(): Options {
   try {
     const options = readOptions();
     if (options === undefined) {
@@ -113,13 +113,13 @@ function prepare(): Options {
   }
 }
 
-const options = prepare();
-start(options).catch(stopRequest.reject);
+const options = readOptionsAndCreateDirectory();
+startDemo(options).catch(stopRequest.reject);
 await stopRequest.promise.catch((error: Error) => {
   console.error(error.message);
   process.exitCode = 1;
 });
-for (const [child, exited] of [...children].reverse()) {
+for (const [child, exited] of [...childExits].reverse()) {
   child.kill();
   await exited;
 }

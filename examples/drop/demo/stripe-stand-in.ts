@@ -12,14 +12,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import Stripe from "stripe";
 import { checkoutPage, paymentsPage } from "./stand-in-pages.ts";
 import {
-  balanceOf,
   type Callback,
-  intentObject,
+  netBalanceMinor,
+  parseSessionForm,
   type Refund,
   type Session,
-  sessionObject,
-  sessionOf,
-  totalOf,
+  sessionTotalMinor,
+  toStripePaymentIntent,
+  toStripeSession,
 } from "./stand-in-session.ts";
 
 interface Reply {
@@ -28,39 +28,39 @@ interface Reply {
   readonly body?: string;
 }
 
-const repeatAfterMs = 1_000;
-const answerWithinMs = 10_000;
+const callbackRetryMs = 1_000;
+const callbackTimeoutMs = 10_000;
 /** Stripe's minimum charge in dollars and in euros. */
-const minimumMinor = 50;
+const minimumChargeMinor = 50;
 
 /** Each promotion code, with the percentage that it takes off the price of the goods. */
-const promotions = new Map([
+const percentOffByCode = new Map([
   ["TEN", 10],
   ["FREE", 100],
 ]);
 
 const newId = (prefix: string, bytes = 12): string => `${prefix}_${randomBytes(bytes).toString("hex")}`;
-const json = (content: object, status = 200): Reply => ({
+const jsonReply = (content: object, status = 200): Reply => ({
   status,
   headers: { "content-type": "application/json" },
   body: JSON.stringify(content),
 });
-const refusal = (status: number, code: string, message: string): Reply =>
-  json({ error: { type: "invalid_request_error", code, message } }, status);
-const list = (data: readonly object[]): Reply => json({ object: "list", data, has_more: false });
+const errorReply = (status: number, code: string, message: string): Reply =>
+  jsonReply({ error: { type: "invalid_request_error", code, message } }, status);
+const listReply = (data: readonly object[]): Reply => jsonReply({ object: "list", data, has_more: false });
 const objectOrNotFound = (content: object | null | undefined): Reply =>
-  content ? json(content) : refusal(404, "resource_missing", "There is no such object.");
-const html = (body: string): Reply => ({ status: 200, headers: { "content-type": "text/html" }, body });
-const redirect = (location: string): Reply => ({ status: 303, headers: { location } });
+  content ? jsonReply(content) : errorReply(404, "resource_missing", "There is no such object.");
+const htmlReply = (body: string): Reply => ({ status: 200, headers: { "content-type": "text/html" }, body });
+const redirectReply = (location: string): Reply => ({ status: 303, headers: { location } });
 
 export class StripeStandIn {
   readonly secretKey = newId("sk_test");
   readonly webhookSecret = newId("whsec");
   readonly sessions = new Map<string, Session>();
   /** Callbacks are delivered only after this promise resolves. Tests replace it to delay them. */
-  delay: Promise<unknown> = Promise.resolve();
+  callbackDelay: Promise<unknown> = Promise.resolve();
   /** The stored replies to refund requests, by idempotency key. The real Stripe may forget them after a day. */
-  readonly replies = new Map<unknown, Reply>();
+  readonly refundRepliesByKey = new Map<unknown, Reply>();
   /**
    * Decides from a request's method and path whether to answer it with 429. Tests replace it to simulate a rate limit.
    */
@@ -71,8 +71,8 @@ export class StripeStandIn {
   private constructor(callbackUrl: string) {
     this.#callbackUrl = callbackUrl;
     this.#server = createServer((request, response) => {
-      void this.#answer(request)
-        .catch((error: unknown) => refusal(400, "parameter_invalid", String(error)))
+      void this.#handleRequest(request)
+        .catch((error: unknown) => errorReply(400, "parameter_invalid", String(error)))
         .then(({ status, headers, body }) => response.writeHead(status, headers).end(body));
     });
   }
@@ -92,7 +92,7 @@ export class StripeStandIn {
     this.#server.close().closeAllConnections();
   }
 
-  async #answer(request: IncomingMessage): Promise<Reply> {
+  async #handleRequest(request: IncomingMessage): Promise<Reply> {
     const { pathname, searchParams } = new URL(request.url ?? "", this.url);
     const form = request.method === "POST" ? new URLSearchParams(await text(request)) : searchParams;
     const [id = ""] = /\b(cs|pi|re)_\w+/.exec(pathname) ?? [];
@@ -100,129 +100,139 @@ export class StripeStandIn {
     const all = [...this.sessions.values()];
 
     if (pathname.startsWith("/v1/") && request.headers.authorization !== `Bearer ${this.secretKey}`)
-      return refusal(401, "secret_key_required", "This is not the stand-in's key.");
+      return errorReply(401, "secret_key_required", "This is not the stand-in's key.");
     if (this.isThrottled(`${request.method} ${pathname}`))
-      return refusal(429, "rate_limit", "Too many requests.");
+      return errorReply(429, "rate_limit", "Too many requests.");
     switch (route) {
       case "GET /":
-        return html(paymentsPage(all));
+        return htmlReply(paymentsPage(all));
       case "POST /v1/checkout/sessions":
-        return this.#open(form);
+        return this.#createSession(form);
       case "GET /v1/checkout/sessions":
-        return list(all.filter(({ state }) => state === form.get("status")).map((one) => sessionObject(one)));
+        return listReply(
+          all.filter(({ state }) => state === form.get("status")).map((one) => toStripeSession(one)),
+        );
       case "GET /v1/refunds/":
         return objectOrNotFound(all.flatMap(({ refunds }) => refunds).find((one) => one.id === id));
       default:
     }
     const session =
       this.sessions.get(id) ?? all.find(({ payment }) => payment === (id || form.get("payment_intent")));
-    if (session === undefined) return refusal(404, "resource_missing", `There is no ${pathname}.`);
-    return this.#answerAbout(session, route, form, request.headers["idempotency-key"] ?? newId("key"));
+    if (session === undefined) return errorReply(404, "resource_missing", `There is no ${pathname}.`);
+    return this.#handleSessionRequest(
+      session,
+      route,
+      form,
+      request.headers["idempotency-key"] ?? newId("key"),
+    );
   }
 
-  #answerAbout(session: Session, route: string, form: URLSearchParams, key: unknown): Reply {
+  #handleSessionRequest(session: Session, route: string, form: URLSearchParams, key: unknown): Reply {
     switch (route) {
       case "GET /v1/checkout/sessions/":
-        return json(sessionObject(session, form.get("expand[0]") === "payment_intent"));
+        return jsonReply(toStripeSession(session, form.get("expand[0]") === "payment_intent"));
       case "POST /v1/checkout/sessions//expire":
         if (session.state !== "open") throw new Error("Only an open session can expire.");
         session.state = "expired";
-        return json(sessionObject(session));
+        return jsonReply(toStripeSession(session));
       case "GET /v1/payment_intents/":
-        return objectOrNotFound(intentObject(session));
+        return objectOrNotFound(toStripePaymentIntent(session));
       case "GET /v1/refunds":
-        return list(session.refunds.toReversed());
+        return listReply(session.refunds.toReversed());
       case "POST /v1/refunds": {
-        const reply = this.replies.get(key) ?? this.#refund(session, Number(form.get("amount")));
-        this.replies.set(key, reply);
+        const reply =
+          this.refundRepliesByKey.get(key) ?? this.#createRefund(session, Number(form.get("amount")));
+        this.refundRepliesByKey.set(key, reply);
         return reply;
       }
       case "GET /pay/":
-        return html(checkoutPage(session));
+        return htmlReply(checkoutPage(session));
       case "POST /pay/":
-        return this.#pay(session, form);
+        return this.#handlePaymentForm(session, form);
       case "POST /payments/":
-        return this.#act(session, form.get("action"));
+        return this.#handlePaymentListAction(session, form.get("action"));
       default:
-        return refusal(404, "resource_missing", `The stand-in does not know ${route}.`);
+        return errorReply(404, "resource_missing", `The stand-in does not know ${route}.`);
     }
   }
 
-  #open(form: URLSearchParams): Reply {
-    const session = sessionOf(form, newId("cs_test", 29), newId("pi"));
-    if (totalOf(session) > 0 && totalOf(session) < minimumMinor)
-      return refusal(400, "amount_too_small", `The total is below ${minimumMinor} minor units.`);
+  #createSession(form: URLSearchParams): Reply {
+    const session = parseSessionForm(form, newId("cs_test", 29), newId("pi"));
+    if (sessionTotalMinor(session) > 0 && sessionTotalMinor(session) < minimumChargeMinor)
+      return errorReply(400, "amount_too_small", `The total is below ${minimumChargeMinor} minor units.`);
     this.sessions.set(session.id, session);
-    return json({ ...sessionObject(session), url: `${this.url}/pay/${session.id}` });
+    return jsonReply({ ...toStripeSession(session), url: `${this.url}/pay/${session.id}` });
   }
 
-  #refund(session: Session, amount: number): Reply {
+  #createRefund(session: Session, amount: number): Reply {
     const { payment, currency, nextRefund: status } = session;
-    if (status === "refused") return refusal(400, "charge_disputed", `${payment} is disputed.`);
-    const left = balanceOf([session]);
+    if (status === "refused") return errorReply(400, "charge_disputed", `${payment} is disputed.`);
+    const left = netBalanceMinor([session]);
     if (!(amount > 0 && amount <= left))
-      return refusal(400, "amount_too_large", `${left} is left of ${payment}.`);
+      return errorReply(400, "amount_too_large", `${left} is left of ${payment}.`);
     const refund = { id: newId("re"), object: "refund", payment_intent: payment, amount, currency, status };
     session.refunds.push(refund);
     if (amount === left && status === "succeeded") session.state = "refunded";
-    return json(refund);
+    return jsonReply(refund);
   }
 
   /** Moves all pending refunds of a payment to the final `status`, as the buyer's bank would, and notifies the shop. */
   endRefunds(session: Session, status: Refund["status"]): void {
     for (const refund of session.refunds.filter((one) => one.status === "pending")) {
       refund.status = status;
-      this.#announce(session, status === "failed" ? "refund.failed" : "refund.updated", refund);
+      this.#sendEvent(session, status === "failed" ? "refund.failed" : "refund.updated", refund);
     }
   }
 
-  #pay(session: Session, form: URLSearchParams): Reply {
-    const again = redirect(`/pay/${session.id}`);
+  #handlePaymentForm(session: Session, form: URLSearchParams): Reply {
+    const again = redirectReply(`/pay/${session.id}`);
     if (session.state !== "open" || session.expiresAtMs < Date.now()) return again;
     const { code, method, name, line1, city } = Object.fromEntries(form);
     if (session.takesCode && code !== undefined)
-      session.discount = Math.round((session.subtotal * (promotions.get(code.toUpperCase()) ?? 0)) / 100);
+      session.discount = Math.round(
+        (session.subtotal * (percentOffByCode.get(code.toUpperCase()) ?? 0)) / 100,
+      );
     if (method === undefined) return again;
     if (session.takesAddress) session.recipient = { name, address: { line1, city, country: "DE" } };
-    session.state = method === "debit" && totalOf(session) > 0 ? "processing" : "paid";
-    this.#announce(session, "checkout.session.completed");
-    return redirect(session.successUrl.replace("{CHECKOUT_SESSION_ID}", session.id));
+    session.state = method === "debit" && sessionTotalMinor(session) > 0 ? "processing" : "paid";
+    this.#sendEvent(session, "checkout.session.completed");
+    return redirectReply(session.successUrl.replace("{CHECKOUT_SESSION_ID}", session.id));
   }
 
   /** Handles a click on a button in the list of payments. */
-  #act(session: Session, action: string | null): Reply {
+  #handlePaymentListAction(session: Session, action: string | null): Reply {
     if (action === "repeat") {
-      for (const callback of session.callbacks.toReversed()) void this.#deliver(callback);
+      for (const callback of session.callbacks.toReversed()) void this.#deliverCallback(callback);
     } else if (session.state === "processing" && (action === "succeeded" || action === "failed")) {
       session.state = action === "succeeded" ? "paid" : "failed";
-      this.#announce(session, `checkout.session.async_payment_${action}`);
+      this.#sendEvent(session, `checkout.session.async_payment_${action}`);
     }
-    return redirect("/");
+    return redirectReply("/");
   }
 
-  #announce(session: Session, type: Stripe.Event.Type, object = sessionObject(session)): void {
+  #sendEvent(session: Session, type: Stripe.Event.Type, object = toStripeSession(session)): void {
     const event = { id: newId("evt"), object: "event", type, data: { object } };
     const callback = { payload: JSON.stringify(event), sent: 0, accepted: 0 };
     session.callbacks.push(callback);
-    void this.#deliver(callback);
-    void this.#deliver(callback);
+    void this.#deliverCallback(callback);
+    void this.#deliverCallback(callback);
   }
 
   /** Posts a callback to the shop, and retries until the shop answers with 2xx. */
-  async #deliver(callback: Callback): Promise<void> {
+  async #deliverCallback(callback: Callback): Promise<void> {
     const { payload } = callback;
     callback.sent++;
-    await this.delay;
+    await this.callbackDelay;
     while (this.#server.listening) {
       const signature = Stripe.webhooks.generateTestHeaderString({ payload, secret: this.webhookSecret });
       const reply = await fetch(this.#callbackUrl, {
         method: "POST",
         headers: { "content-type": "application/json", "stripe-signature": signature },
         body: payload,
-        signal: AbortSignal.timeout(answerWithinMs),
+        signal: AbortSignal.timeout(callbackTimeoutMs),
       }).catch(() => undefined);
       if (reply?.ok) return void callback.accepted++;
-      await sleep(repeatAfterMs, undefined, { ref: false });
+      await sleep(callbackRetryMs, undefined, { ref: false });
     }
   }
 }

@@ -13,7 +13,7 @@ import {
   type WaitingListEntry,
 } from "bazaar";
 
-interface Session {
+interface BuyerSession {
   readonly customer: string;
   readonly token: string;
   readonly url: string;
@@ -22,7 +22,7 @@ interface Session {
   readonly now: number;
 }
 
-export interface State {
+export interface BuyerState {
   readonly stock: readonly LiveItem[];
   /** The latest reply from the sale's queue, and the time `at` which it arrived. */
   readonly queue?: (QueueReply & { readonly at: number }) | undefined;
@@ -32,15 +32,15 @@ export interface State {
 }
 
 const basketSeconds = 300;
-const refreshMs = 2_000;
+const refreshIntervalMs = 2_000;
 
-async function askShop(method: "GET" | "POST", path: string): Promise<string> {
+async function callShopServer(method: "GET" | "POST", path: string): Promise<string> {
   const reply = await fetch(path, { method });
   if (!reply.ok) throw new Error(await reply.text());
   return await reply.text();
 }
 
-const signIn = async (): Promise<Session> => JSON.parse(await askShop("GET", "/session"));
+const signIn = async (): Promise<BuyerSession> => JSON.parse(await callShopServer("GET", "/session"));
 
 const refusalTexts: Readonly<Record<string, string>> = {
   "insufficient-stock": "Somebody was faster. Choose another size, or join the waiting list.",
@@ -58,10 +58,10 @@ function throwIfRefused(result: {
   if (result.kind === "refused") throw new Error(refusalTexts[result.reason ?? ""] ?? result.message);
 }
 
-export type Buyer = Awaited<ReturnType<typeof connect>>;
+export type Buyer = Awaited<ReturnType<typeof connectBuyer>>;
 
 /** Signs the buyer in, loads the sale, and returns the buyer's actions. Calls `show` whenever the state changes. */
-export async function connect(show: (change: Partial<State>) => void) {
+export async function connectBuyer(show: (change: Partial<BuyerState>) => void) {
   const session = await signIn();
   // The market answers only pages of the shop's own origin, and `localhost` is a different origin from `127.0.0.1`.
   if (location.origin !== new URL(session.shopUrl).origin) location.replace(session.shopUrl);
@@ -133,7 +133,7 @@ export async function connect(show: (change: Partial<State>) => void) {
   }
 
   const refreshQuietly = (): void => void refresh().catch(() => {});
-  setInterval(() => isExpecting && refreshQuietly(), refreshMs);
+  setInterval(() => isExpecting && refreshQuietly(), refreshIntervalMs);
   document.addEventListener("visibilitychange", () => document.hidden || refreshQuietly());
   await refresh();
 
@@ -150,7 +150,7 @@ export async function connect(show: (change: Partial<State>) => void) {
     release: ({ id }: Hold) => change(market.releaseHold(id)),
     joinList: (name: string) => change(market.joinWaitingList({ name })),
     leaveList: ({ id }: WaitingListEntry) => change(market.leaveWaitingList(id)),
-    pay: async ({ id }: Hold) => location.assign(await askShop("POST", `/checkout?hold=${id}`)),
-    cancel: ({ number }: Order) => askShop("POST", `/cancel?order=${number}`).then(refresh),
+    pay: async ({ id }: Hold) => location.assign(await callShopServer("POST", `/checkout?hold=${id}`)),
+    cancel: ({ number }: Order) => callShopServer("POST", `/cancel?order=${number}`).then(refresh),
   };
 }

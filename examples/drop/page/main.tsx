@@ -1,8 +1,8 @@
 /** Draws the page: the product, its sizes with their live stock, and the buyer's next step. */
 import { render } from "preact";
 import { formatMoney } from "../shop/currency.ts";
-import { connect, type State } from "./buyer.ts";
-import { type Action, stepOf } from "./step.ts";
+import { type BuyerState, connectBuyer } from "./buyer.ts";
+import { type ButtonAction, currentStep } from "./step.ts";
 
 /**
  * The messages for a buyer who returns from the payment page, keyed by the URL fragment that the shop's server sets.
@@ -21,44 +21,44 @@ const outcomeTexts = new Map([
   ["#pending", "Your basket ended before you paid. When the money arrives, you get the pair or a refund."],
 ]);
 
-let state: State = { stock: [] };
-let chosen: string | undefined;
-let running: string | undefined;
-const outcome = location.hash;
-let notice = outcomeTexts.get(outcome);
+let state: BuyerState = { stock: [] };
+let selectedItemName: string | undefined;
+let runningActionLabel: string | undefined;
+const paymentOutcome = location.hash;
+let notice = outcomeTexts.get(paymentOutcome);
 history.replaceState(null, "", "/");
 
-let draw = (): void => {};
-const buyer = await connect((change) => {
+let redraw = (): void => {};
+const buyer = await connectBuyer((change) => {
   state = { ...state, ...change };
-  draw();
+  redraw();
 }).catch((error: Error) => {
   render(<p role="alert">The shop cannot open: {error.message}</p>, document.body);
   throw error;
 });
 // If the buyer still has a hold or an order, the bank debit began in time, so the "basket ended" notice is wrong.
-if (outcome === "#pending" && (state.hold ?? state.order) !== undefined) notice = undefined;
+if (paymentOutcome === "#pending" && (state.hold ?? state.order) !== undefined) notice = undefined;
 
-async function perform({ label, question, run, done }: Action): Promise<void> {
+async function runAction({ label, question, run, done }: ButtonAction): Promise<void> {
   if (question !== undefined && !confirm(question)) return;
-  [running, notice] = [label, undefined];
-  draw();
+  [runningActionLabel, notice] = [label, undefined];
+  redraw();
   notice = await run().then(
     () => done ?? notice,
     (error: Error) => error.message,
   );
-  if (running === label) running = undefined;
-  draw();
+  if (runningActionLabel === label) runningActionLabel = undefined;
+  redraw();
 }
 
-function Button({ action, kind }: { readonly action: Action | undefined; readonly kind: string }) {
+function Button({ action, kind }: { readonly action: ButtonAction | undefined; readonly kind: string }) {
   return (
     action && (
       <button
         type="button"
         class={kind}
-        disabled={running === action.label}
-        onClick={() => void perform(action)}
+        disabled={runningActionLabel === action.label}
+        onClick={() => void runAction(action)}
       >
         {action.label}
       </button>
@@ -66,12 +66,12 @@ function Button({ action, kind }: { readonly action: Action | undefined; readonl
   );
 }
 
-function Sizes() {
+function SizePicker() {
   const own = state.order?.lines[0]?.name ?? state.hold?.lines[0]?.name ?? state.entry?.name;
-  chosen = own ?? chosen;
+  selectedItemName = own ?? selectedItemName;
   const choose = (name: string): void => {
-    chosen = name;
-    draw();
+    selectedItemName = name;
+    redraw();
   };
   return (
     <fieldset disabled={own !== undefined}>
@@ -80,7 +80,12 @@ function Sizes() {
         const { available = quantity, held = 0 } = state.stock.find((one) => one.name === name) ?? {};
         return (
           <label key={name} class={available === 0 ? "taken" : ""}>
-            <input type="radio" name="size" checked={name === chosen} onChange={() => choose(name)} />
+            <input
+              type="radio"
+              name="size"
+              checked={name === selectedItemName}
+              onChange={() => choose(name)}
+            />
             <b>{options?.size ?? name}</b>{" "}
             <small>{available > 0 ? `${available} left` : held > 0 ? "in a basket" : "sold out"}</small>
           </label>
@@ -91,9 +96,9 @@ function Sizes() {
 }
 
 function Page() {
-  const { title, text, figure, hint, primary, secondary } = stepOf(buyer, state, chosen);
+  const { title, text, figure, hint, primary, secondary } = currentStep(buyer, state, selectedItemName);
   const { priceMinor = 0, currency = "EUR" } =
-    buyer.sizes.find(({ name }) => name === chosen) ?? buyer.sizes[0] ?? {};
+    buyer.sizes.find(({ name }) => name === selectedItemName) ?? buyer.sizes[0] ?? {};
   const sum = (field: "available" | "held"): number =>
     state.stock.reduce((total, one) => total + one[field], 0);
   return (
@@ -112,7 +117,7 @@ function Page() {
         <h1>{buyer.product}</h1>
         <span class="price">{formatMoney(priceMinor, currency)}</span>
         <p>Made once. One pair for each customer.</p>
-        <Sizes />
+        <SizePicker />
       </div>
       <section class="step" aria-labelledby="step">
         <p role="alert">{notice}</p>
@@ -131,7 +136,7 @@ function Page() {
   );
 }
 
-draw = () => render(<Page />, document.body);
-draw();
-setInterval(draw, 250);
-if (buyer.hasTicket) void perform({ label: "Join the queue", run: buyer.joinQueue });
+redraw = () => render(<Page />, document.body);
+redraw();
+setInterval(redraw, 250);
+if (buyer.hasTicket) void runAction({ label: "Join the queue", run: buyer.joinQueue });

@@ -1,8 +1,8 @@
 /** Decides what the page says to the buyer now, and which buttons it offers. */
 import type { Order } from "bazaar";
-import type { Buyer, State } from "./buyer.ts";
+import type { Buyer, BuyerState } from "./buyer.ts";
 
-export interface Action {
+export interface ButtonAction {
   readonly label: string;
   /** If set, the buyer must confirm this question before the action runs. */
   readonly question?: string;
@@ -18,8 +18,8 @@ export interface Step {
   readonly figure?: string;
   /** A text that is shown in place of the buttons. */
   readonly hint?: string;
-  readonly primary?: Action;
-  readonly secondary?: Action;
+  readonly primary?: ButtonAction;
+  readonly secondary?: ButtonAction;
 }
 
 /** An ordinary basket never lasts longer than this. A hold that does must be waiting for a bank debit. */
@@ -54,7 +54,7 @@ function orderStep(buyer: Buyer, order: Order): Step {
 /**
  * Returns what to show a buyer who has an order, a basket or a place on the waiting list, and otherwise `undefined`.
  */
-function purchaseStep(buyer: Buyer, { order, hold, entry }: State): Step | undefined {
+function purchaseStep(buyer: Buyer, { order, hold, entry }: BuyerState): Step | undefined {
   if (order !== undefined) return orderStep(buyer, order);
   if (hold !== undefined) {
     const leftMs = Date.parse(hold.expiresAt) - buyer.now();
@@ -82,7 +82,7 @@ function purchaseStep(buyer: Buyer, { order, hold, entry }: State): Step | undef
 }
 
 /** Returns the text and buttons to show the buyer now. `chosen` is the item name of the selected shoe size. */
-export function stepOf(buyer: Buyer, state: State, chosen: string | undefined): Step {
+export function currentStep(buyer: Buyer, state: BuyerState, chosen: string | undefined): Step {
   const own = purchaseStep(buyer, state);
   if (own !== undefined) return own;
 

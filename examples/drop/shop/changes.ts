@@ -9,10 +9,10 @@ import { type BazaarClient, type Change, ClientFailure } from "bazaar";
 import { startExchangeCheckout } from "./checkout.ts";
 import { formatMoney } from "./currency.ts";
 import { expireSessions } from "./open-sessions.ts";
-import { differenceNotes, type Purchase, purchaseOf, refundExcess } from "./purchase.ts";
+import { exchangePaymentNotes, loadPurchase, type Purchase, refundExcess } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
-const repeatAfterMs = 2_000;
+const retryDelayMs = 2_000;
 
 /**
  * A placeholder for your mail service. Pass the `id` of the change being handled to that service as an idempotency key.
@@ -24,8 +24,12 @@ const mail = (customer: string | undefined, text: string): void =>
  * Refunds whatever the buyer has overpaid for an order, and returns its purchase. Logs an error if its payment is
  * unknown.
  */
-async function reconcile(market: BazaarClient, number: number, event: string): Promise<Purchase | undefined> {
-  const purchase = await purchaseOf(market, number);
+async function reconcileOrderPayment(
+  market: BazaarClient,
+  number: number,
+  event: string,
+): Promise<Purchase | undefined> {
+  const purchase = await loadPurchase(market, number);
   if (purchase === undefined)
     console.error(`settle order ${number} by hand: it ${event}, and its payment is unknown`);
   else await refundExcess(purchase, `order ${number} ${event}`);
@@ -33,7 +37,10 @@ async function reconcile(market: BazaarClient, number: number, event: string): P
 }
 
 /** Returns the text that asks the buyer to pay, or `undefined` if nothing is due or the amount is too small to charge. */
-async function paymentRequest({ first, dueMinor }: Purchase, number: number): Promise<string | undefined> {
+async function buildPaymentRequestText(
+  { first, dueMinor }: Purchase,
+  number: number,
+): Promise<string | undefined> {
   if (dueMinor === 0) return undefined;
   // Only Stripe knows its minimum charge, so a payment page is opened as a test. It would expire before the mail is
   // read, so the mail's link opens a new page.
@@ -48,12 +55,12 @@ async function paymentRequest({ first, dueMinor }: Purchase, number: number): Pr
 }
 
 async function handleFurtherPayment(market: BazaarClient, number: number, hasFailed: boolean): Promise<void> {
-  const purchase = await reconcile(market, number, "has a further payment");
-  const request = hasFailed && purchase && (await paymentRequest(purchase, number));
+  const purchase = await reconcileOrderPayment(market, number, "has a further payment");
+  const request = hasFailed && purchase && (await buildPaymentRequestText(purchase, number));
   if (request) mail(purchase.first.customer, `your payment has failed; ${request}`);
 }
 
-async function handle(market: BazaarClient, change: Change): Promise<void> {
+async function handleChange(market: BazaarClient, change: Change): Promise<void> {
   switch (change.kind) {
     case "hold-offered": {
       const { customer, lines, expiresAt } = change.hold;
@@ -67,31 +74,35 @@ async function handle(market: BazaarClient, change: Change): Promise<void> {
       const { number, customer, hold, exchange } = change.order;
       if (hold !== undefined) expireSessions(hold);
       const purchase = exchange?.differenceMinor
-        ? await reconcile(market, number, "is an exchange")
+        ? await reconcileOrderPayment(market, number, "is an exchange")
         : undefined;
-      const request = purchase && (await paymentRequest(purchase, number));
+      const request = purchase && (await buildPaymentRequestText(purchase, number));
       mail(customer, request ?? `thank you for order ${number}`);
       break;
     }
     case "order-cancelled":
-      await reconcile(market, change.order.number, "is cancelled");
+      await reconcileOrderPayment(market, change.order.number, "is cancelled");
       break;
     case "units-returned":
       if (change.returned.exchangedFor === undefined)
-        await reconcile(market, change.returned.number, "has a return");
+        await reconcileOrderPayment(market, change.returned.number, "has a return");
       break;
     case "order-refunded":
-      await reconcile(market, change.refund.number, "has a refund");
+      await reconcileOrderPayment(market, change.refund.number, "has a refund");
       break;
     case "change-carried":
       // This order was carried over by a restore, and the shop may never have seen it. Ask Stripe whether it was paid.
       if (change.original.fulfillment === undefined)
-        await reconcile(market, change.original.number, "was restored");
+        await reconcileOrderPayment(market, change.original.number, "was restored");
       break;
     case "order-changed": {
       const { number, metadata } = change.changed;
       if (Object.keys(metadata).some((key) => key.startsWith("pi_")))
-        await handleFurtherPayment(market, number, Object.values(metadata).includes(differenceNotes.failed));
+        await handleFurtherPayment(
+          market,
+          number,
+          Object.values(metadata).includes(exchangePaymentNotes.failed),
+        );
       break;
     }
     default:
@@ -108,7 +119,7 @@ export async function followChanges(market: BazaarClient): Promise<never> {
     try {
       const { changes, next } = await market.changes({ after, wait: 30 });
       for (const change of changes) {
-        if (!handled.has(change.id)) await handle(market, change);
+        if (!handled.has(change.id)) await handleChange(market, change);
         handled.add(change.id);
       }
       await writeFile(`${file}.new`, next, { flush: true });
@@ -124,7 +135,7 @@ export async function followChanges(market: BazaarClient): Promise<never> {
         continue;
       }
       console.error(`the changes after ${after} will be tried again: ${error}`);
-      await sleep(repeatAfterMs);
+      await sleep(retryDelayMs);
     }
   }
 }

@@ -14,29 +14,32 @@ const retryPausesMs = [1_000, 4_000, 15_000, 60_000];
 /**
  * The ids of open Checkout sessions, keyed by what they pay for: a hold's id, or the reference of an exchanged order.
  */
-const sessions = new Map<string, Set<string>>();
+const openSessionIdsByPurpose = new Map<string, Set<string>>();
 /**
  * Sends this file's Stripe requests one at a time, which leaves most of Stripe's rate limit to payments and refunds.
  */
-let queue = Promise.resolve();
+let stripeRequestQueue = Promise.resolve();
 
-const purposeOf = ({ metadata }: Session): string => metadata?.hold ?? metadata?.differenceOf ?? "";
+const sessionPurpose = ({ metadata }: Session): string => metadata?.hold ?? metadata?.differenceOf ?? "";
 
 export function rememberSession(session: Session): void {
-  const purpose = purposeOf(session);
+  const purpose = sessionPurpose(session);
   if (purpose === "") return;
-  sessions.set(purpose, (sessions.get(purpose) ?? new Set<string>()).add(session.id));
+  openSessionIdsByPurpose.set(
+    purpose,
+    (openSessionIdsByPurpose.get(purpose) ?? new Set<string>()).add(session.id),
+  );
   setTimeout(() => forgetSession(session), session.expires_at * 1_000 - Date.now()).unref();
 }
 
 export function forgetSession(session: Session): void {
-  const ids = sessions.get(purposeOf(session));
-  if (ids?.delete(session.id) && ids.size === 0) sessions.delete(purposeOf(session));
+  const ids = openSessionIdsByPurpose.get(sessionPurpose(session));
+  if (ids?.delete(session.id) && ids.size === 0) openSessionIdsByPurpose.delete(sessionPurpose(session));
 }
 
 /** Loads from Stripe the open sessions that were created before this process started. */
-export function loadSessions(): void {
-  enqueue(async () => {
+export function loadOpenSessions(): void {
+  enqueueWithRetries(async () => {
     for await (const session of stripe.checkout.sessions.list({ status: "open", limit: 100 }))
       rememberSession(session);
   });
@@ -44,8 +47,8 @@ export function loadSessions(): void {
 
 /** Expires all open Checkout sessions that pay for `purpose`: a hold's id, or the reference of an exchanged order. */
 export function expireSessions(purpose: string): void {
-  enqueue(async () => {
-    for (const id of [...(sessions.get(purpose) ?? [])]) {
+  enqueueWithRetries(async () => {
+    for (const id of [...(openSessionIdsByPurpose.get(purpose) ?? [])]) {
       await stripe.checkout.sessions.expire(id).then(forgetSession, (error: unknown) => {
         // Stripe refuses if the session is no longer open.
         if (!isPermanentError(error)) throw error;
@@ -54,10 +57,10 @@ export function expireSessions(purpose: string): void {
   });
 }
 
-function enqueue(task: () => Promise<void>): void {
-  queue = queue.then(task);
-  for (const ms of retryPausesMs) queue = queue.catch(() => sleep(ms).then(task));
-  queue = queue.catch((error: unknown) =>
+function enqueueWithRetries(task: () => Promise<void>): void {
+  stripeRequestQueue = stripeRequestQueue.then(task);
+  for (const ms of retryPausesMs) stripeRequestQueue = stripeRequestQueue.catch(() => sleep(ms).then(task));
+  stripeRequestQueue = stripeRequestQueue.catch((error: unknown) =>
     console.error(`payment pages stay open until they time out: ${error}`),
   );
 }

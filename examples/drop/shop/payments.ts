@@ -6,8 +6,15 @@
 import type { Adjustment, BazaarClient, Order, Payment } from "bazaar";
 import type Stripe from "stripe";
 import { expireSessions, forgetSession } from "./open-sessions.ts";
-import { differenceNotes, stateOf } from "./purchase.ts";
-import { outcomeOf, type RefundOutcome, refund, refundsOf, report, sumOf } from "./refunds.ts";
+import { exchangePaymentNotes, paymentState } from "./purchase.ts";
+import {
+  listRefunds,
+  type RefundOutcome,
+  refund,
+  refundOutcome,
+  reportRefund,
+  sumRefundAmounts,
+} from "./refunds.ts";
 import { settings } from "./settings.ts";
 import { stripe } from "./stripe.ts";
 
@@ -15,18 +22,25 @@ import { stripe } from "./stripe.ts";
  * The result of settling a payment. `cancelled`: the payment bought an order that was later cancelled, and changes.ts
  * refunds it. `gone`: no order was placed, and nothing was charged.
  */
-export type Outcome = "unpaid" | "pending" | "failed" | "ordered" | "cancelled" | "gone" | RefundOutcome;
+export type PaymentOutcome =
+  | "unpaid"
+  | "pending"
+  | "failed"
+  | "ordered"
+  | "cancelled"
+  | "gone"
+  | RefundOutcome;
 
 type Session = Stripe.Checkout.Session;
 
 /** How long a hold is extended for a bank debit, which takes days. The market's `--longest-hold` must allow this. */
-const debitSeconds = 13 * 86_400;
+const bankDebitHoldSeconds = 13 * 86_400;
 
 /**
  * Handles a webhook from Stripe. Returns `false` if the signature is invalid. Throws on failure, so that Stripe sends
  * it again.
  */
-export async function receiveCallback(
+export async function handleStripeCallback(
   market: BazaarClient,
   body: Buffer,
   signature: string,
@@ -41,11 +55,11 @@ export async function receiveCallback(
     case "checkout.session.completed":
     case "checkout.session.async_payment_succeeded":
     case "checkout.session.async_payment_failed":
-      await settle(market, event.data.object.id);
+      await settleSession(market, event.data.object.id);
       break;
     case "refund.updated":
     case "refund.failed":
-      report(await stripe.refunds.retrieve(event.data.object.id), event.data.object.id);
+      reportRefund(await stripe.refunds.retrieve(event.data.object.id), event.data.object.id);
       break;
     default:
   }
@@ -56,14 +70,14 @@ export async function receiveCallback(
  * Settles a Checkout session. It fetches the session's current state from Stripe, because a webhook's copy may be days
  * old.
  */
-export async function settle(market: BazaarClient, sessionId: string): Promise<Outcome> {
+export async function settleSession(market: BazaarClient, sessionId: string): Promise<PaymentOutcome> {
   const session = await stripe.checkout.sessions.retrieve(sessionId, { expand: ["payment_intent"] });
   const payment = session.payment_intent as Stripe.PaymentIntent | null;
   const { hold, differenceOf } = session.metadata ?? {};
   if (session.status !== "complete") return "unpaid";
   forgetSession(session);
   if (differenceOf !== undefined && payment !== null)
-    return await recordDifference(market, differenceOf, payment);
+    return await recordExchangePayment(market, differenceOf, payment);
   // The session may belong to another program that uses the same Stripe account.
   if (hold === undefined) return "unpaid";
 
@@ -71,12 +85,12 @@ export async function settle(market: BazaarClient, sessionId: string): Promise<O
   if (session.payment_status === "paid" || session.payment_status === "no_payment_required")
     return await orderOrRefund(market, hold, paymentOf(session, payment?.id ?? session.id));
   if (payment === null) return "unpaid";
-  if (stateOf(payment) === "failed") {
+  if (paymentState(payment) === "failed") {
     await market.releaseHold(hold);
     return "failed";
   }
   // If the market refuses to extend the hold, the debit will be handled as a late payment when its money arrives.
-  await market.extendHold(hold, debitSeconds, `await-${payment.id}`);
+  await market.extendHold(hold, bankDebitHoldSeconds, `await-${payment.id}`);
   return "pending";
 }
 
@@ -98,12 +112,12 @@ function paymentOf(session: Session, reference: string): Required<Payment> {
     totalMinor,
     adjustments: adjustments.filter(({ amountMinor }) => amountMinor !== 0),
     grandTotalMinor,
-    metadata: { address: addressOf(session) },
+    metadata: { address: formatShippingAddress(session) },
   };
 }
 
 /** Formats the shipping address as one line, within the market's length limit for a metadata value. */
-function addressOf(session: Session): string {
+function formatShippingAddress(session: Session): string {
   const { name, address: to } = session.collected_information?.shipping_details ?? {};
   const parts = [name, to?.line1, to?.line2, to?.postal_code, to?.city, to?.state, to?.country];
   return (
@@ -120,18 +134,22 @@ function addressOf(session: Session): string {
  * Finds the order that a payment bought. The results are checked again, because the market's `reference` filter also
  * matches the references of holds, which buyers can choose.
  */
-async function orderOf(market: BazaarClient, reference: string): Promise<Order | undefined> {
+async function findOrderByPayment(market: BazaarClient, reference: string): Promise<Order | undefined> {
   const { orders } = await market.orders({ reference });
   return orders.find((order) => order.reference === reference && order.exchange === undefined);
 }
 
-async function orderOrRefund(market: BazaarClient, hold: string, paid: Required<Payment>): Promise<Outcome> {
+async function orderOrRefund(
+  market: BazaarClient,
+  hold: string,
+  paid: Required<Payment>,
+): Promise<PaymentOutcome> {
   const { reference, grandTotalMinor } = paid;
   // Look for earlier refunds, because a session stays `paid` after one. They may have been made in Stripe's dashboard,
   // or before the market was restored from a backup.
-  const earlier = grandTotalMinor === 0 ? [] : await refundsOf(reference);
-  if (earlier[0] !== undefined && (await orderOf(market, reference)) === undefined) {
-    if (sumOf(earlier) >= grandTotalMinor) return outcomeOf(earlier[0]);
+  const earlier = grandTotalMinor === 0 ? [] : await listRefunds(reference);
+  if (earlier[0] !== undefined && (await findOrderByPayment(market, reference)) === undefined) {
+    if (sumRefundAmounts(earlier) >= grandTotalMinor) return refundOutcome(earlier[0]);
     console.error(`settle ${reference} by hand: it is partly refunded, and no order names it`);
     return "refund-failed";
   }
@@ -144,16 +162,16 @@ async function orderOrRefund(market: BazaarClient, hold: string, paid: Required<
  * Records the state of a payment for an exchange's price difference in the original order's metadata. If that payment
  * was not owed, changes.ts then refunds it.
  */
-async function recordDifference(
+async function recordExchangePayment(
   market: BazaarClient,
   reference: string,
   payment: Stripe.PaymentIntent,
-): Promise<Outcome> {
+): Promise<PaymentOutcome> {
   const { id } = payment;
-  const state = stateOf(payment);
+  const state = paymentState(payment);
   const outcome = state === "paid" ? "ordered" : state;
-  const metadata = { [id]: differenceNotes[state] };
-  const first = await orderOf(market, reference);
+  const metadata = { [id]: exchangePaymentNotes[state] };
+  const first = await findOrderByPayment(market, reference);
   if (first?.metadata?.[id] === metadata[id]) return outcome;
   if (state !== "failed") expireSessions(reference);
   const noted = first && (await market.changeOrder(first.number, { metadata }, `${state}-${id}`));

@@ -5,11 +5,11 @@
  */
 import type { BazaarClient, Order } from "bazaar";
 import type Stripe from "stripe";
-import { refund, refundsOf, sumOf } from "./refunds.ts";
+import { listRefunds, refund, sumRefundAmounts } from "./refunds.ts";
 import { isPermanentError, stripe } from "./stripe.ts";
 
 /** The texts that record the state of an exchange's payment in the original order's metadata. */
-export const differenceNotes = {
+export const exchangePaymentNotes = {
   pending: "pending for an exchange",
   paid: "paid for an exchange",
   failed: "failed for an exchange",
@@ -18,7 +18,7 @@ export const differenceNotes = {
 /**
  * Classifies the payment of a completed Checkout session as paid, failed or pending. A bank debit is pending for days.
  */
-export function stateOf({ status }: Stripe.PaymentIntent): keyof typeof differenceNotes {
+export function paymentState({ status }: Stripe.PaymentIntent): keyof typeof exchangePaymentNotes {
   if (status === "succeeded") return "paid";
   return status === "requires_payment_method" || status === "canceled" ? "failed" : "pending";
 }
@@ -62,12 +62,12 @@ const chargebacksMinor = ({ refunds = [] }: Order): number =>
  * credit counts as refunded in the old order, and as paid in the new one. Returns `undefined` if a replacement order
  * was lost in a restore from backup.
  */
-async function keptMinor(market: BazaarClient, order: Order): Promise<number | undefined> {
+async function computeKeptMinor(market: BazaarClient, order: Order): Promise<number | undefined> {
   let kept = order.grandTotalMinor - order.refundedMinor + chargebacksMinor(order);
   for (const { exchangedFor } of order.returns) {
     if (exchangedFor === undefined) continue;
     const found = await market.orderByNumber(exchangedFor);
-    const ofExchange = found.kind === "missing" ? undefined : await keptMinor(market, found.order);
+    const ofExchange = found.kind === "missing" ? undefined : await computeKeptMinor(market, found.order);
     if (ofExchange === undefined) return undefined;
     kept += ofExchange;
   }
@@ -78,18 +78,18 @@ async function keptMinor(market: BazaarClient, order: Order): Promise<number | u
  * Loads an order's payments from Stripe. The order's reference is the id of the first payment, and its metadata keys
  * are the ids of payments for exchanges.
  */
-async function paymentsOf({ reference = "", metadata = {} }: Order): Promise<Payment[]> {
+async function loadPayments({ reference = "", metadata = {} }: Order): Promise<Payment[]> {
   const payments: Payment[] = [];
   for (const id of new Set([...Object.keys(metadata), reference])) {
     if (!id.startsWith("pi_")) continue;
     const intent = await stripe.paymentIntents.retrieve(id);
     // Buyers can put any payment id into their hold's metadata, so check at Stripe that the payment is for this order.
     if (id !== reference && intent.metadata.differenceOf !== reference) continue;
-    const refunds = await refundsOf(id);
+    const refunds = await listRefunds(id);
     payments.push({
       id,
-      leftMinor: intent.amount_received - sumOf(refunds),
-      pendingMinor: stateOf(intent) === "pending" ? intent.amount : 0,
+      leftMinor: intent.amount_received - sumRefundAmounts(refunds),
+      pendingMinor: paymentState(intent) === "pending" ? intent.amount : 0,
       refunds: refunds.length,
     });
   }
@@ -100,14 +100,14 @@ async function paymentsOf({ reference = "", metadata = {} }: Order): Promise<Pay
  * Loads the purchase that an order belongs to. Returns `undefined` if its payments are unknown, as for a manual order
  * or an erased customer.
  */
-export async function purchaseOf(market: BazaarClient, number: number): Promise<Purchase | undefined> {
+export async function loadPurchase(market: BazaarClient, number: number): Promise<Purchase | undefined> {
   let first = await readOrder(market, number);
   while (first.exchange !== undefined) first = await readOrder(market, first.exchange.of);
   if (!/^(pi|cs)_/.test(first.reference ?? "")) return undefined;
   try {
-    const payments = await paymentsOf(first);
+    const payments = await loadPayments(first);
     const paidMinor = payments.reduce((sum, { leftMinor }) => sum + leftMinor, 0);
-    const kept = await keptMinor(market, first);
+    const kept = await computeKeptMinor(market, first);
     if (kept === undefined) return undefined;
     const pendingMinor = payments.reduce((sum, payment) => sum + payment.pendingMinor, 0);
     const dueMinor = Math.max(0, kept - paidMinor - pendingMinor);

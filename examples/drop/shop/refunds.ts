@@ -9,21 +9,21 @@ import { isPermanentError, stripe } from "./stripe.ts";
 export type RefundOutcome = "refunded" | "refund-pending" | "refund-failed";
 
 /** Lists the refunds of a payment, newest first. */
-export const refundsOf = (payment: string): Promise<Stripe.Refund[]> =>
+export const listRefunds = (payment: string): Promise<Stripe.Refund[]> =>
   stripe.refunds.list({ payment_intent: payment, limit: 100 }).autoPagingToArray({ limit: 10_000 });
 
 /** Sums the amounts of refunds. Failed refunds are included, because a person is asked to pay those by hand. */
-export const sumOf = (refunds: readonly Stripe.Refund[]): number =>
+export const sumRefundAmounts = (refunds: readonly Stripe.Refund[]): number =>
   refunds.reduce((sum, { amount }) => sum + amount, 0);
 
-export function outcomeOf({ status }: Stripe.Refund): RefundOutcome {
+export function refundOutcome({ status }: Stripe.Refund): RefundOutcome {
   if (status === "succeeded") return "refunded";
   return status === "failed" || status === "canceled" ? "refund-failed" : "refund-pending";
 }
 
 /** Logs a refund, and returns its outcome. Replace the logging with your own bookkeeping and alerting. */
-export function report(made: Stripe.Refund, cause: string): RefundOutcome {
-  const outcome = outcomeOf(made);
+export function reportRefund(made: Stripe.Refund, cause: string): RefundOutcome {
+  const outcome = refundOutcome(made);
   const what = `${cause} (${formatMoney(made.amount, made.currency)})`;
   if (outcome === "refund-failed")
     console.error(`refund ${made.payment_intent} by hand: ${what}: ${made.failure_reason ?? made.status}`);
@@ -44,7 +44,7 @@ export async function refund(
 ): Promise<RefundOutcome> {
   const idempotencyKey = `refund-${payment}-${earlier}-${amount}`;
   try {
-    return report(
+    return reportRefund(
       await stripe.refunds.create({ payment_intent: payment, amount }, { idempotencyKey }),
       cause,
     );

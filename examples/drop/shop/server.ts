@@ -11,9 +11,9 @@ import { BazaarClient, type Order, signBuyerToken } from "bazaar";
 import { build } from "esbuild";
 import { followChanges } from "./changes.ts";
 import { startCheckout, startExchangeCheckout } from "./checkout.ts";
-import { loadSessions } from "./open-sessions.ts";
-import { receiveCallback, settle } from "./payments.ts";
-import { purchaseOf } from "./purchase.ts";
+import { loadOpenSessions } from "./open-sessions.ts";
+import { handleStripeCallback, settleSession } from "./payments.ts";
+import { loadPurchase } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
 type Reply = readonly [status: number, body: string | Uint8Array, headers?: Record<string, string>];
@@ -21,39 +21,42 @@ type Reply = readonly [status: number, body: string | Uint8Array, headers?: Reco
 const callbackBytesMax = 1_000_000;
 const market = new BazaarClient({ url: settings.marketUrl, token: settings.marketKey });
 
-const folder = join(import.meta.dirname, "../page");
-const file = (name: string): Promise<Buffer> => readFile(join(folder, name));
+const pageDirectory = join(import.meta.dirname, "../page");
+const readPageFile = (name: string): Promise<Buffer> => readFile(join(pageDirectory, name));
 const pageBundle = await build({
-  entryPoints: [join(folder, "main.tsx")],
+  entryPoints: [join(pageDirectory, "main.tsx")],
   bundle: true,
   format: "esm",
   write: false,
 });
-const files: Readonly<Record<string, Reply>> = {
+const staticFileReplies: Readonly<Record<string, Reply>> = {
   "GET /page.js": [200, pageBundle.outputFiles[0]?.text ?? "", { "content-type": "text/javascript" }],
-  "GET /page.css": [200, await file("page.css"), { "content-type": "text/css" }],
-  "GET /shoe.svg": [200, await file("shoe.svg"), { "content-type": "image/svg+xml" }],
+  "GET /page.css": [200, await readPageFile("page.css"), { "content-type": "text/css" }],
+  "GET /shoe.svg": [200, await readPageFile("shoe.svg"), { "content-type": "image/svg+xml" }],
 };
-const html = await file("index.html");
-const policy = `default-src 'self'; connect-src 'self' ${new URL(settings.marketUrl).origin}; frame-ancestors 'none'`;
+const indexHtml = await readPageFile("index.html");
+const contentSecurityPolicy = `default-src 'self'; connect-src 'self' ${new URL(settings.marketUrl).origin}; frame-ancestors 'none'`;
 
 /**
  * Derives a customer name from a cookie, so every browser counts as a customer. Replace this with your own sign-in:
  * Bazaar's purchase limits are only as strong as your accounts.
  */
-function customerOf(request: IncomingMessage): string | undefined {
+function identifyCustomer(request: IncomingMessage): string | undefined {
   const [, secret] = /(?:^|; )visitor=([\w-]+)/.exec(request.headers.cookie ?? "") ?? [];
   return secret && `guest-${hash("sha256", secret).slice(0, 20)}`;
 }
 
-async function ownOrder(number: string | null, customer: string | undefined): Promise<Order | undefined> {
+async function findCustomersOwnOrder(
+  number: string | null,
+  customer: string | undefined,
+): Promise<Order | undefined> {
   if (customer === undefined || !/^\d{1,12}$/.test(number ?? "")) return undefined;
   const found = await market.orderByNumber(Number(number));
   return found.kind === "found" && found.order.customer === customer ? found.order : undefined;
 }
 
-async function payDifference({ number }: Order): Promise<Reply> {
-  const purchase = await purchaseOf(market, number);
+async function redirectToExchangePayment({ number }: Order): Promise<Reply> {
+  const purchase = await loadPurchase(market, number);
   if (purchase === undefined || purchase.excessMinor >= 0) return [409, "There is nothing to pay."];
   if (purchase.dueMinor === 0) return [409, "Your payment is on its way. We will write to you if it fails."];
   const location = await startExchangeCheckout(purchase.first, purchase.dueMinor);
@@ -62,16 +65,16 @@ async function payDifference({ number }: Order): Promise<Reply> {
     : [303, "", { location }];
 }
 
-async function answer(request: IncomingMessage): Promise<Reply> {
+async function handleRequest(request: IncomingMessage): Promise<Reply> {
   const { pathname, searchParams } = new URL(request.url ?? "", settings.shopUrl);
   const route = `${request.method} ${pathname}`;
-  const customer = customerOf(request);
+  const customer = identifyCustomer(request);
   switch (route) {
     case "GET /": {
       const secure = settings.shopUrl.startsWith("https:") ? "; Secure" : "";
       const cookie = `visitor=${randomUUID()}; HttpOnly; SameSite=Lax; Max-Age=2592000${secure}`;
-      const headers = { "content-type": "text/html", "content-security-policy": policy };
-      return [200, html, customer === undefined ? { ...headers, "set-cookie": cookie } : headers];
+      const headers = { "content-type": "text/html", "content-security-policy": contentSecurityPolicy };
+      return [200, indexHtml, customer === undefined ? { ...headers, "set-cookie": cookie } : headers];
     }
     case "GET /session": {
       if (customer === undefined) return [401, "This shop needs a cookie. Allow it, and reload the page."];
@@ -91,12 +94,12 @@ async function answer(request: IncomingMessage): Promise<Reply> {
       return page === undefined ? [409, "This basket costs less than we can charge."] : [200, page];
     }
     case "GET /difference": {
-      const order = await ownOrder(searchParams.get("order"), customer);
+      const order = await findCustomersOwnOrder(searchParams.get("order"), customer);
       if (order === undefined) return [404, "This is not your order."];
-      return await payDifference(order);
+      return await redirectToExchangePayment(order);
     }
     case "POST /cancel": {
-      const order = await ownOrder(searchParams.get("order"), customer);
+      const order = await findCustomersOwnOrder(searchParams.get("order"), customer);
       if (order === undefined) return [404, "This is not your order."];
       // The market refuses to cancel an order whose units are shipped, but allows it once they are returned. Refuse
       // that here, because cancelling would also refund the shipping cost.
@@ -107,13 +110,13 @@ async function answer(request: IncomingMessage): Promise<Reply> {
     // The buyer may return before Stripe's webhook arrives, so settle the payment now. If that fails, the webhook does
     // it.
     case "GET /return": {
-      const outcome = await settle(market, searchParams.get("session") ?? "").catch(() => "unknown");
+      const outcome = await settleSession(market, searchParams.get("session") ?? "").catch(() => "unknown");
       return [303, "", { location: `/#${outcome}` }];
     }
     case "POST /stripe": {
       if (!(Number(request.headers["content-length"]) <= callbackBytesMax))
         return [413, `A callback needs a Content-Length of at most ${callbackBytesMax}.`];
-      const isSigned = await receiveCallback(
+      const isSigned = await handleStripeCallback(
         market,
         await buffer(request),
         `${request.headers["stripe-signature"]}`,
@@ -121,12 +124,12 @@ async function answer(request: IncomingMessage): Promise<Reply> {
       return isSigned ? [200, ""] : [400, "The signature is wrong or too old. Check STRIPE_WEBHOOK_SECRET."];
     }
     default:
-      return files[route] ?? [404, "There is no such page."];
+      return staticFileReplies[route] ?? [404, "There is no such page."];
   }
 }
 
 createServer((request, response) => {
-  void answer(request)
+  void handleRequest(request)
     .catch((error: unknown): Reply => {
       console.error(`${request.method} ${request.url?.split("?")[0]} failed: ${error}`);
       return [500, "The shop cannot do this now. Please try again."];
@@ -138,5 +141,5 @@ createServer((request, response) => {
     );
 }).listen(settings.port, "127.0.0.1", () => console.log(`ready: ${settings.shopUrl}`));
 
-loadSessions();
+loadOpenSessions();
 await followChanges(market);

@@ -1,6 +1,6 @@
 /** The example shop's settings, read from environment variables. */
 
-function setting(name: string): string {
+function requireEnvVariable(name: string): string {
   const value = process.env[name];
   if (value) return value;
   console.error(`${name} is not set. \`npm run drop\` sets all variables; docs/run-a-sale.md lists them.`);
@@ -9,16 +9,16 @@ function setting(name: string): string {
 
 export const settings = {
   /** The public URL at which buyers reach the shop, and the local port on 127.0.0.1 on which the shop listens. */
-  shopUrl: setting("SHOP_URL"),
-  port: Number(setting("PORT")),
-  marketUrl: setting("BAZAAR_URL"),
+  shopUrl: requireEnvVariable("SHOP_URL"),
+  port: Number(requireEnvVariable("PORT")),
+  marketUrl: requireEnvVariable("BAZAAR_URL"),
   /** The secret of a Bazaar API key with the scopes `checkout` and `read`. */
-  marketKey: setting("BAZAAR_KEY"),
+  marketKey: requireEnvVariable("BAZAAR_KEY"),
   /** The name of the sale. The shop's page sells that sale's first product. */
-  sale: setting("SALE"),
-  stripeUrl: new URL(setting("STRIPE_URL")),
-  stripeKey: setting("STRIPE_SECRET_KEY"),
-  webhookSecret: setting("STRIPE_WEBHOOK_SECRET"),
+  sale: requireEnvVariable("SALE"),
+  stripeUrl: new URL(requireEnvVariable("STRIPE_URL")),
+  stripeKey: requireEnvVariable("STRIPE_SECRET_KEY"),
+  webhookSecret: requireEnvVariable("STRIPE_WEBHOOK_SECRET"),
   /** The file that stores the shop's position in the market's change feed. The shop has no other persistent state. */
-  positionFile: setting("POSITION_FILE"),
+  positionFile: requireEnvVariable("POSITION_FILE"),
 } as const;

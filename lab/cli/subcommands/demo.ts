@@ -2,7 +2,7 @@
  * The `demo` subcommand: runs the scenarios of the published course systems, and shows how each request passes through
  * front-end, catalog and replicas.
  */
-import { invocationOf } from "../../../src/cli/arguments/invocation.ts";
+import { commandToType } from "../../../src/cli/arguments/invocation.ts";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { useColours } from "../../../src/cli/output/event-text.ts";
 import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
@@ -36,11 +36,11 @@ export async function run({ dialect }: FlagsOf<"demo">): Promise<ExitCode> {
     "",
     transcript.styled(
       "green",
-      `PASSED: ${formatList(names)}; ${transcript.met} expectations in ${seconds} s.`,
+      `PASSED: ${formatList(names)}; ${transcript.metExpectationCount} expectations in ${seconds} s.`,
     ),
   );
   if (dialect === undefined)
-    transcript.add(`To see all of one system:  ${invocationOf("demo", env)} --dialect toystore`);
-  transcript.add(`To trace a running market: ${invocationOf("watch", env)} --requests`);
+    transcript.add(`To see all of one system:  ${commandToType("demo", env)} --dialect toystore`);
+  transcript.add(`To trace a running market: ${commandToType("watch", env)} --requests`);
   return exitCodes.ok;
 }

@@ -11,12 +11,12 @@ import {
   exitCodes,
   usageFailure,
 } from "../../../src/lib/command-line/command-failure.ts";
-import { systemCode } from "../../../src/lib/failure.ts";
+import { systemErrorCode } from "../../../src/lib/failure.ts";
 import { makeDirectory } from "../../../src/lib/files/sync-directory.ts";
-import { evaluate, evaluationPage, isSound } from "../../evaluate/main.ts";
-import { evaluateRemote, remotePage } from "../../evaluate/remote.ts";
+import { evaluate, isEvaluationErrorFree, renderEvaluationPage } from "../../evaluate/main.ts";
+import { evaluateRemote, renderRemotePage } from "../../evaluate/remote.ts";
 
-interface PageFile {
+interface ReportFile {
   readonly path: string;
   finish(page: string): void;
   /** Deletes the unfinished report file, and the directories that were created for it. */
@@ -27,17 +27,17 @@ interface PageFile {
  * Prepares the report file, so that an unwritable directory fails now and not after ten minutes of measuring. An
  * existing report stays until the new one is complete; nothing else in the directory is touched.
  */
-function openPage(directory: string): PageFile {
+function openReportFile(directory: string): ReportFile {
   const path = join(directory, "index.html");
   const part = `${path}.part`;
   let created = 0;
   const discard = (): void => {
     rmSync(part, { force: true });
-    // Remove the directories that `openPage` created, innermost first. One that is no longer empty stays.
+    // Remove the directories that `openReportFile` created, innermost first. One that is no longer empty stays.
     try {
       for (let inner = resolve(directory); created > 0; created--, inner = dirname(inner)) rmdirSync(inner);
     } catch (error) {
-      if (systemCode(error) === undefined) throw error;
+      if (systemErrorCode(error) === undefined) throw error;
     }
   };
   try {
@@ -47,7 +47,7 @@ function openPage(directory: string): PageFile {
     }
     writeFileSync(part, "");
   } catch (error) {
-    const code = systemCode(error);
+    const code = systemErrorCode(error);
     if (code === undefined) throw error;
     if (created > 0) discard();
     if (code === "EEXIST" || code === "ENOTDIR") {
@@ -68,7 +68,7 @@ const printProgress = (line: string): void => void process.stderr.write(`${line}
  * Prints `text`, which announces the orders that will be placed. At a terminal, it then asks for confirmation, and
  * throws unless the user agrees.
  */
-async function announce(text: string, signal: AbortSignal): Promise<void> {
+async function announceAndConfirm(text: string, signal: AbortSignal): Promise<void> {
   printProgress(text);
   if (!process.stdin.isTTY) return;
   process.stderr.write("Continue? [y/N] ");
@@ -81,7 +81,7 @@ async function announce(text: string, signal: AbortSignal): Promise<void> {
 export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">): Promise<ExitCode> {
   // The version is read first, because the sources may be edited while the evaluation runs.
   const version = exactVersion();
-  const file = openPage(out);
+  const file = openReportFile(out);
   const stopped = new AbortController();
   const reason = new CommandFailure(exitCodes.failure, "The evaluation was stopped; there is no new report.");
   onStopSignals({
@@ -100,16 +100,22 @@ export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">):
     const evaluation =
       urls.length === 0
         ? await evaluate({ quick, signal }, printProgress)
-        : await evaluateRemote({ quick, signal, urls, token, announce: (text) => announce(text, signal) });
+        : await evaluateRemote({
+            quick,
+            signal,
+            urls,
+            token,
+            announce: (text) => announceAndConfirm(text, signal),
+          });
     const command = ["bazaar", ...process.argv.slice(2)].join(" ");
     file.finish(
       "markets" in evaluation
-        ? remotePage(evaluation, version, command)
-        : evaluationPage(evaluation, version, command),
+        ? renderRemotePage(evaluation, version, command)
+        : renderEvaluationPage(evaluation, version, command),
     );
     if (json) process.stdout.write(`${JSON.stringify({ version, command, ...evaluation }, undefined, 2)}\n`);
     printProgress(`written: ${file.path}`);
-    if (isSound(evaluation)) return exitCodes.ok;
+    if (isEvaluationErrorFree(evaluation)) return exitCodes.ok;
     printProgress(
       "A client got an error or a wrong answer, or a database was wrong. The page has the details.",
     );

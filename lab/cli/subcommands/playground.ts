@@ -9,14 +9,14 @@ import {
   exitCodes,
   usageFailure,
 } from "../../../src/lib/command-line/command-failure.ts";
-import { systemCode } from "../../../src/lib/failure.ts";
+import { systemErrorCode } from "../../../src/lib/failure.ts";
 import { makeDirectory } from "../../../src/lib/files/sync-directory.ts";
 import { programFolder } from "../../../src/lib/module-url.ts";
 import { storyTitles } from "../../playground/protocol.ts";
 
-const advice = "Name another file with --out.";
+const chooseOtherFileAdvice = "Name another file with --out.";
 
-const isPlayground = (path: string): boolean =>
+const isPlaygroundFile = (path: string): boolean =>
   statSync(path).isFile() && readFileSync(path).includes("<title>Bazaar playground");
 
 export async function run({ out }: FlagsOf<"playground">): Promise<ExitCode> {
@@ -26,14 +26,19 @@ export async function run({ out }: FlagsOf<"playground">): Promise<ExitCode> {
       "In a checkout, run `npm ci`.",
     ]);
   try {
-    if (existsSync(out) && !isPlayground(out))
-      throw usageFailure(`${out} exists and is not a playground, so it is not replaced.`, advice);
+    if (existsSync(out) && !isPlaygroundFile(out))
+      throw usageFailure(
+        `${out} exists and is not a playground, so it is not replaced.`,
+        chooseOtherFileAdvice,
+      );
     makeDirectory(dirname(out));
     writeFileSync(out, readFileSync(built));
   } catch (error) {
-    const code = systemCode(error);
+    const code = systemErrorCode(error);
     if (code === undefined) throw error;
-    throw new CommandFailure(exitCodes.failure, `${out} cannot be written (${code}).`, [advice]);
+    throw new CommandFailure(exitCodes.failure, `${out} cannot be written (${code}).`, [
+      chooseOtherFileAdvice,
+    ]);
   }
   const { href } = pathToFileURL(out);
   const stories = Object.entries(storyTitles).map(

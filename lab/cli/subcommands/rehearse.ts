@@ -12,15 +12,15 @@ import {
   exitCodes,
   usageFailure,
 } from "../../../src/lib/command-line/command-failure.ts";
-import type { SettingInForce } from "../../../src/lib/command-line/setting.ts";
+import type { EffectiveSetting } from "../../../src/lib/command-line/setting.ts";
 import { rehearse } from "../../rehearse/main.ts";
-import type { RehearsalOptions, Shares } from "../../rehearse/options.ts";
+import type { BuyerShares, RehearsalOptions } from "../../rehearse/options.ts";
 import { rehearsalExitCode } from "../../rehearse/report.ts";
 import { formatRehearsal } from "../../rehearse/report-text.ts";
 
 type Flags = FlagsOf<"rehearse">;
 
-function sharesOf(flags: Flags): Shares {
+function buyerSharesFromFlags(flags: Flags): BuyerShares {
   const exclusive = [
     ["greedy", "leave"],
     ["pay-late", "pay-twice", "pay-never"],
@@ -39,7 +39,10 @@ function sharesOf(flags: Flags): Shares {
   return { greedy, leave, ...payments, waitingList: flags["waiting-list"], cancel };
 }
 
-async function optionsOf(flags: Flags, settings: readonly SettingInForce[]): Promise<RehearsalOptions> {
+async function rehearsalOptionsFromFlags(
+  flags: Flags,
+  settings: readonly EffectiveSetting[],
+): Promise<RehearsalOptions> {
   const { market, sale, item: items, product: products, units, buyers, frontends, catalogs, seed } = flags;
   if (market !== undefined && settings.some(({ name, source }) => name === "data" && source === "flag"))
     throw usageFailure("--market and --data cannot be used together.", "Leave one of them out.");
@@ -50,7 +53,7 @@ async function optionsOf(flags: Flags, settings: readonly SettingInForce[]): Pro
   return {
     ...{ sale, items, products, units, buyers, frontends, catalogs, seed },
     source: market === undefined ? { data: flags.data } : { market },
-    shares: sharesOf(flags),
+    shares: buyerSharesFromFlags(flags),
     admissionSeconds: flags["admission-seconds"],
     unitsPerBuyer: flags["units-per-buyer"],
     wantsMax: flags.wants,
@@ -64,9 +67,9 @@ async function optionsOf(flags: Flags, settings: readonly SettingInForce[]): Pro
 export async function run(
   flags: Flags,
   _: readonly string[],
-  settings: readonly SettingInForce[],
+  settings: readonly EffectiveSetting[],
 ): Promise<ExitCode> {
-  const options = await optionsOf(flags, settings);
+  const options = await rehearsalOptionsFromFlags(flags, settings);
   const stopped = new AbortController();
   onStopSignals({ stop: () => stopped.abort(), kill: () => process.exit(forcedStopExitCode) });
   try {

@@ -9,20 +9,20 @@ import {
   exitCodes,
   usageFailure,
 } from "../../../src/lib/command-line/command-failure.ts";
-import { systemCode } from "../../../src/lib/failure.ts";
+import { systemErrorCode } from "../../../src/lib/failure.ts";
 import { askStatus } from "../../../src/processes/supervisor/control/control-client.ts";
 import { operatorToken, runningMarketUrl } from "../../../src/processes/supervisor/control/running-market.ts";
 import { readClusterFile } from "../../../src/processes/supervisor/data-directory/data-directory.ts";
 import { accessStatus } from "../../../src/ui/model/access-status.ts";
 import { type RunningShop, startShop } from "../../shopper/main.ts";
 import type { ShopOptions } from "../../shopper/options.ts";
-import { watchShop } from "../../shopper/progress.ts";
-import { failureText, printable } from "../../shopper/reply-text.ts";
+import { startProgressReports } from "../../shopper/progress.ts";
+import { failureText, replaceControlCharacters } from "../../shopper/reply-text.ts";
 import { type ShopReport, shopExitCode } from "../../shopper/report.ts";
 import { formatCount, formatShopReport } from "../../shopper/report-text.ts";
 import { chooseDialect, mappingAdvice } from "../dialect-choice.ts";
 
-async function urlOf(flags: FlagsOf<"shop">): Promise<string> {
+async function resolveMarketUrl(flags: FlagsOf<"shop">): Promise<string> {
   if (flags.url !== undefined) {
     const url = URL.canParse(flags.url) ? new URL(flags.url) : undefined;
     if (url?.protocol !== "http:")
@@ -36,19 +36,19 @@ async function urlOf(flags: FlagsOf<"shop">): Promise<string> {
  * Chooses the credential that the shoppers send. With `--url`, or in a market that needs no API keys, it is
  * BAZAAR_TOKEN, if set. So the token stored in a data directory is only ever sent to that directory's market.
  */
-async function tokenFor({ url, data }: FlagsOf<"shop">): Promise<string | undefined> {
+async function chooseShopperToken({ url, data }: FlagsOf<"shop">): Promise<string | undefined> {
   const isStranger = url !== undefined || accessStatus(await askStatus(data)).kinds.join() === "open";
   return isStranger ? process.env.BAZAAR_TOKEN || undefined : operatorToken(data);
 }
 
 /** Reads the market's automatic restock rule from its data directory, because the API does not expose it. */
-function restockOf({ url, data }: FlagsOf<"shop">): ShopOptions["restock"] {
+function readRestockRule({ url, data }: FlagsOf<"shop">): ShopOptions["restock"] {
   const cluster = url === undefined ? readClusterFile(resolve(data)) : undefined;
   const rule = cluster?.kind === "valid" ? cluster.file.market.restock : undefined;
   return rule && { when: rule.when, to: rule.to };
 }
 
-function quantityOf(text: string): ShopOptions["quantity"] {
+function parseQuantityFlag(text: string): ShopOptions["quantity"] {
   const match = /^(\d{1,7})(?:\.\.(\d{1,7}))?$/.exec(text);
   const low = Number(match?.[1]);
   const high = Number(match?.[2] ?? match?.[1]);
@@ -58,14 +58,16 @@ function quantityOf(text: string): ShopOptions["quantity"] {
   return { low, high };
 }
 
-function itemsOf(text: string): ShopOptions["items"] {
+function parseItemsFlag(text: string): ShopOptions["items"] {
   if (text === "uniform" || text === "zipf") return text;
   const names = text.split(",").map((name) => name.trim());
   if (names.includes("")) throw usageFailure("--items must be uniform, zipf or names separated by commas.");
   return names;
 }
 
-async function optionsOf(flags: FlagsOf<"shop">): Promise<Partial<ShopOptions> & Pick<ShopOptions, "url">> {
+async function shopOptionsFromFlags(
+  flags: FlagsOf<"shop">,
+): Promise<Partial<ShopOptions> & Pick<ShopOptions, "url">> {
   const { data: _, json: __, ...options } = flags;
   if (flags.iterations !== undefined && flags.seconds !== undefined) {
     throw usageFailure("--iterations and --seconds cannot be used together.", "Leave one of them out.");
@@ -73,11 +75,11 @@ async function optionsOf(flags: FlagsOf<"shop">): Promise<Partial<ShopOptions> &
   return {
     ...options,
     dialect: flags.dialect === undefined ? undefined : await chooseDialect(flags.dialect),
-    url: await urlOf(flags),
-    restock: restockOf(flags),
-    token: await tokenFor(flags),
-    quantity: quantityOf(flags.quantity),
-    items: itemsOf(flags.items),
+    url: await resolveMarketUrl(flags),
+    restock: readRestockRule(flags),
+    token: await chooseShopperToken(flags),
+    quantity: parseQuantityFlag(flags.quantity),
+    items: parseItemsFlag(flags.items),
   };
 }
 
@@ -88,12 +90,14 @@ const clearLine = "\r\u001b[K";
  * new orders but still verifies the existing ones; the second exits at once. `announcement` is printed as soon as these
  * signal handlers are installed.
  */
-async function finishShop(shop: RunningShop, announcement: string): Promise<ShopReport> {
+async function waitForShoppers(shop: RunningShop, announcement: string): Promise<ShopReport> {
   const { stderr } = process;
   onStopSignals({ stop: shop.stop, kill: () => process.exit(forcedStopExitCode) }, ["SIGINT"]);
   stderr.write(announcement);
   const unwatch = stderr.isTTY
-    ? watchShop(shop.snapshot, (line) => stderr.write(clearLine + line.slice(0, stderr.columns - 1)))
+    ? startProgressReports(shop.snapshot, (line) =>
+        stderr.write(clearLine + line.slice(0, stderr.columns - 1)),
+      )
     : undefined;
   try {
     return await shop.done;
@@ -109,7 +113,7 @@ async function finishShop(shop: RunningShop, announcement: string): Promise<Shop
  * Turns the failure of the first requests into an error for the user. It says "cannot be reached" only if no connection
  * was established.
  */
-function startFailure(url: string, failure: ClientFailure): CommandFailure {
+function explainStartFailure(url: string, failure: ClientFailure): CommandFailure {
   const { code, cause } = failure;
   const detail = failureText(failure);
   if (code === "bad-reply")
@@ -121,7 +125,7 @@ function startFailure(url: string, failure: ClientFailure): CommandFailure {
       "Set BAZAAR_TOKEN to the secret of a key with the scope `checkout`.",
     ]);
   const isAbsent = ["ECONNREFUSED", "ENOTFOUND", "EHOSTUNREACH", "ENETUNREACH"].includes(
-    systemCode(cause) ?? "",
+    systemErrorCode(cause) ?? "",
   );
   return new CommandFailure(
     exitCodes.unreachable,
@@ -130,16 +134,16 @@ function startFailure(url: string, failure: ClientFailure): CommandFailure {
 }
 
 export async function run(flags: FlagsOf<"shop">): Promise<ExitCode> {
-  const options = await optionsOf(flags);
+  const options = await shopOptionsFromFlags(flags);
   const announcement = `shopping at ${options.url}: ${formatCount(flags.clients, "client")}, mode ${flags.mode}\n`;
   try {
-    const report = await finishShop(startShop(options), announcement);
+    const report = await waitForShoppers(startShop(options), announcement);
     process.stdout.write(flags.json ? `${JSON.stringify(report)}\n` : formatShopReport(report));
     return shopExitCode(report);
   } catch (error) {
     // A `RangeError` means that an option does not fit the market, such as an unknown item.
-    if (error instanceof RangeError) throw usageFailure(`${printable(error.message)}.`);
-    if (error instanceof ClientFailure) throw startFailure(options.url, error);
+    if (error instanceof RangeError) throw usageFailure(`${replaceControlCharacters(error.message)}.`);
+    if (error instanceof ClientFailure) throw explainStartFailure(options.url, error);
     throw error;
   }
 }

@@ -8,28 +8,28 @@ import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
 import {
   formatSearch,
-  isAsExpected,
+  isExpectedSearchResult,
   replayCourse,
   searchViolations,
   type ViolationSearchOptions,
 } from "../../sim/course-search.ts";
-import { formatReport, replay, type SimulateOptions, simulate } from "../../sim/main.ts";
+import { formatReport, replaySeed, type SimulateOptions, simulate } from "../../sim/main.ts";
 
 /** A random first seed, above the small seeds that tests use. */
-const freshSeed = (): number => randomInt(1e6, 2 ** 40);
+const randomFirstSeed = (): number => randomInt(1e6, 2 ** 40);
 
 /**
  * The default number of simulated seconds per seed. The course protocol needs fewer, because its clients place only a
  * few orders.
  */
-const secondsOf = { embedded: 120, course: 20 } as const;
+const defaultSecondsByLog = { embedded: 120, course: 20 } as const;
 
 export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
   if (flags["fault-model"] !== undefined && (flags.log !== "course" || flags["no-faults"]))
     throw usageFailure("--fault-model needs --log course, and cannot be combined with --no-faults.");
-  if (flags.log === "course") return await simCourse(flags);
-  const { seed, seeds, minutes, seconds = secondsOf.embedded, json } = flags;
-  const from = flags.from ?? freshSeed();
+  if (flags.log === "course") return await simulateCourseProtocol(flags);
+  const { seed, seeds, minutes, seconds = defaultSecondsByLog.embedded, json } = flags;
+  const from = flags.from ?? randomFirstSeed();
   const options: SimulateOptions = {
     seed,
     from,
@@ -40,7 +40,7 @@ export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
     json,
     hasEngine: flags.log === "engine",
   };
-  if (seed !== undefined) return (await replay(options, seed)) ? exitCodes.ok : exitCodes.verification;
+  if (seed !== undefined) return (await replaySeed(options, seed)) ? exitCodes.ok : exitCodes.verification;
   if (!json) process.stderr.write(`seeds from ${from}\n`);
   const report = await simulate(options, ({ message, replay: command, history }) => {
     process.stderr.write(
@@ -56,8 +56,8 @@ export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
  * Runs `sim --log course`. By default it starts at seed 1, not at a random seed, so that the output matches the
  * documentation.
  */
-async function simCourse(flags: FlagsOf<"sim">): Promise<ExitCode> {
-  const { seed, from = 1, seeds, seconds = secondsOf.course, minutes, json } = flags;
+async function simulateCourseProtocol(flags: FlagsOf<"sim">): Promise<ExitCode> {
+  const { seed, from = 1, seeds, seconds = defaultSecondsByLog.course, minutes, json } = flags;
   if (minutes !== undefined) throw usageFailure("--log course does not support --minutes; use --seeds.");
   const options: ViolationSearchOptions = {
     from: seed ?? from,
@@ -70,5 +70,5 @@ async function simCourse(flags: FlagsOf<"sim">): Promise<ExitCode> {
   const result = await searchViolations(options);
   const text = json ? JSON.stringify(result, undefined, 2) : formatSearch(result, options);
   process.stdout.write(`${rewriteCommandHints(text, process.env)}\n`);
-  return isAsExpected(result, options) ? exitCodes.ok : exitCodes.verification;
+  return isExpectedSearchResult(result, options) ? exitCodes.ok : exitCodes.verification;
 }

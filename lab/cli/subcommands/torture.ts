@@ -3,18 +3,18 @@
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { type ExitCode, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
-import { chooseFaults } from "../../torture/fault-kinds.ts";
-import { newSeed, torture } from "../../torture/main.ts";
-import { formatTorture, tortureExitCode } from "../../torture/report.ts";
+import { parseFaultsFlag } from "../../torture/fault-kinds.ts";
+import { randomSeed, torture } from "../../torture/main.ts";
+import { formatTortureReport, tortureExitCode } from "../../torture/report.ts";
 
 export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
-  const chosen = chooseFaults(flags.faults);
+  const chosen = parseFaultsFlag(flags.faults);
   if ("unknown" in chosen) {
     throw usageFailure(`There is no fault ${chosen.unknown}.`, "`torture --help` lists the names.");
   }
   const { seconds, clients, rate, frontends, catalogs, record } = flags;
   const shape = { orders: Number(flags.orders), frontends, catalogs };
-  const seed = flags.seed ?? newSeed();
+  const seed = flags.seed ?? randomSeed();
   const options = { ...shape, seconds, clients, rate, seed, kinds: chosen.kinds };
   // On the first signal, the run undoes its faults, checks the history so far, and removes its files.
   const stopped = new AbortController();
@@ -24,6 +24,8 @@ export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
     (line) => process.stderr.write(`${line}\n`),
     stopped.signal,
   );
-  process.stdout.write(flags.json ? `${JSON.stringify(report, undefined, 2)}\n` : formatTorture(report));
+  process.stdout.write(
+    flags.json ? `${JSON.stringify(report, undefined, 2)}\n` : formatTortureReport(report),
+  );
   return tortureExitCode(report);
 }

@@ -7,11 +7,11 @@ import { Readable } from "node:stream";
 import type { Operation, Recording } from "../../check/history.ts";
 import { checkLinearizable } from "../../check/linearizable.ts";
 import { formatVerdict, verifyHistory } from "../../check/main.ts";
-import { minimize } from "../../check/minimize.ts";
-import { timeline } from "../../check/timeline.ts";
+import { minimizeHistory } from "../../check/minimize.ts";
+import { drawTimeline } from "../../check/timeline.ts";
 import type { RecordingClient } from "./recording-client.test-support.ts";
 
-export async function assertAccepted(client: RecordingClient): Promise<void> {
+export async function assertHistoryAccepted(client: RecordingClient): Promise<void> {
   const result = await verifyHistory(Readable.from([client.text]));
   assert.equal(result.kind, "ok", formatVerdict(result));
 }
@@ -21,7 +21,10 @@ export async function assertAccepted(client: RecordingClient): Promise<void> {
  * `needed` operations, ordered by start time. "order buy 4 by 1" means that client 1 bought four units. If the
  * environment variable PICTURES is set, it prints the diagrams of docs/course/published-protocol.md.
  */
-export async function assertRejected(client: RecordingClient, ...needed: readonly string[]): Promise<void> {
+export async function assertHistoryRejected(
+  client: RecordingClient,
+  ...needed: readonly string[]
+): Promise<void> {
   const result = await verifyHistory(Readable.from([client.text]));
   assert.equal(result.kind, "illegal", formatVerdict(result));
   // Keep the initial stock unchanged. Otherwise the minimizer could replace an order by a lower initial stock, and the
@@ -29,10 +32,10 @@ export async function assertRejected(client: RecordingClient, ...needed: readonl
   const isAsBegun = ({ header: { initial } }: Recording): boolean =>
     initial === undefined || JSON.stringify(initial) === JSON.stringify(client.header.initial);
   const isIllegal = (one: Recording): boolean => checkLinearizable(one).kind === "illegal";
-  const { operations } = minimize(client, (one) => isAsBegun(one) && isIllegal(one));
+  const { operations } = minimizeHistory(client, (one) => isAsBegun(one) && isIllegal(one));
   assert.deepEqual(operations.map(operationLabel), needed);
   if (process.env.PICTURES !== undefined)
-    console.log(`${timeline({ header: client.header, operations }, operations)}\n`);
+    console.log(`${drawTimeline({ header: client.header, operations }, operations)}\n`);
 }
 
 function operationLabel({ op, client, side, quantity, number }: Operation): string {

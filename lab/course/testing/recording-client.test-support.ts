@@ -34,7 +34,7 @@ export class RecordingClient {
   readonly #world: CourseWorld;
   readonly header: HistoryHeader;
   readonly #operations: Operation[] = [];
-  #events = 0;
+  #eventCount = 0;
 
   constructor(world: CourseWorld, header: HistoryHeader) {
     this.#world = world;
@@ -90,9 +90,9 @@ export class RecordingClient {
     answering: Promise<Answer>,
     factsOf: (data: Data) => Partial<Operation>,
   ): Promise<Data | undefined> {
-    const start = ++this.#events * nanosecondsPerEvent;
+    const start = ++this.#eventCount * nanosecondsPerEvent;
     const { status, body } = await answering;
-    const end = ++this.#events * nanosecondsPerEvent;
+    const end = ++this.#eventCount * nanosecondsPerEvent;
     const { data, error } = body as Body<Data>;
     const { reason, available } = error ?? {};
     this.#operations.push({

@@ -12,7 +12,7 @@ import type { ProcessEvent, ProcessHost, RunningProcess } from "../../../src/pro
 import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../processes.ts";
 
 const cluster = "c";
-const log = "course";
+const logKind = "course";
 
 async function freeAddress(name: string, id: number): Promise<ServiceAddress> {
   const listener = await Listener.open({ host: "127.0.0.1", port: 0 }, () => ({
@@ -29,7 +29,7 @@ export class CourseSystem {
   readonly events: ProcessEvent[] = [];
   readonly #addresses: { readonly [name: string]: ServiceAddress };
   readonly #market: MarketDefinition;
-  readonly #running = new Map<string, RunningProcess>();
+  readonly #runningProcesses = new Map<string, RunningProcess>();
 
   private constructor(
     folder: string,
@@ -48,7 +48,7 @@ export class CourseSystem {
     for (const name of ["catalog-1", "frontend-1"]) addresses[name] = await freeAddress(name, 1);
     const system = new CourseSystem(folder, addresses, market);
     t.after(async () => {
-      await Promise.all([...system.#running.keys()].map((name) => system.stop(name)));
+      await Promise.all([...system.#runningProcesses.keys()].map((name) => system.stop(name)));
       await rm(folder, { recursive: true, force: true });
     });
     const orders = [1, 2, 3].map((id) => system.startOrderReplica(id));
@@ -56,7 +56,7 @@ export class CourseSystem {
     const reached = { orders: system.orders, catalog: system.address("catalog-1") };
     const own = { name: "frontend-1", id: 1, listen: system.address("frontend-1") };
     const config = {
-      log,
+      log: logKind,
       role: "frontend",
       ...own,
       cluster,
@@ -65,7 +65,7 @@ export class CourseSystem {
       market,
       ...(dialect && { dialect }),
     } as const;
-    system.#running.set("frontend-1", await startCourseFrontend(config, system.#host));
+    system.#runningProcesses.set("frontend-1", await startCourseFrontend(config, system.#host));
     return system;
   }
 
@@ -87,7 +87,7 @@ export class CourseSystem {
   async startCatalog(): Promise<void> {
     const [name, id, listen] = ["catalog-1", 1, this.address("catalog-1")] as const;
     const config = {
-      log,
+      log: logKind,
       role: "catalog",
       name,
       id,
@@ -95,7 +95,7 @@ export class CourseSystem {
       listen,
       directory: join(this.folder, name),
     } as const;
-    this.#running.set(name, await startCourseCatalog({ ...config, market: this.#market }));
+    this.#runningProcesses.set(name, await startCourseCatalog({ ...config, market: this.#market }));
   }
 
   async startOrderReplica(id: number): Promise<void> {
@@ -105,25 +105,25 @@ export class CourseSystem {
       catalog: this.address("catalog-1"),
       directory: join(this.folder, name),
     };
-    const config = { log, role: "order", name, id, cluster, ...where } as const;
-    this.#running.set(name, await startCourseOrder(config, this.#host));
+    const config = { log: logKind, role: "order", name, id, cluster, ...where } as const;
+    this.#runningProcesses.set(name, await startCourseOrder(config, this.#host));
   }
 
   async stop(name: string): Promise<void> {
-    const running = this.#running.get(name);
-    this.#running.delete(name);
+    const running = this.#runningProcesses.get(name);
+    this.#runningProcesses.delete(name);
     await running?.stop();
   }
 
   status(name: string) {
-    return this.#running.get(name)?.status();
+    return this.#runningProcesses.get(name)?.status();
   }
 
-  file(name: string): Promise<string> {
+  readOrderLog(name: string): Promise<string> {
     return readFile(join(this.folder, name, "orders.log"), "utf8");
   }
 
-  async call(path: string, order?: unknown) {
+  async httpRequest(path: string, order?: unknown) {
     const body = order === undefined ? {} : { method: "POST", body: JSON.stringify(order) };
     const reply = await fetch(this.url + path, body);
     const { data, error } = JSON.parse(await reply.text());

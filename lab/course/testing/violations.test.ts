@@ -6,39 +6,42 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import type { CourseRules } from "../catalog.ts";
-import { assertAccepted, assertRejected } from "./judge.test-support.ts";
+import { assertHistoryAccepted, assertHistoryRejected } from "./judge.test-support.ts";
 import { RecordingClient } from "./recording-client.test-support.ts";
 import { CourseWorld } from "./world.test-support.ts";
 
-const name = "FishCo";
+const itemName = "FishCo";
 const priceMinor = 17_99;
-const rules: CourseRules = { sides: ["buy", "sell"], items: [{ name, priceMinor, quantity: 10 }] };
-const buy = (quantity: number) => ({ name, side: "buy", quantity }) as const;
+const rules: CourseRules = { sides: ["buy", "sell"], items: [{ name: itemName, priceMinor, quantity: 10 }] };
+const buy = (quantity: number) => ({ name: itemName, side: "buy", quantity }) as const;
 
-async function begin(): Promise<{ readonly world: CourseWorld; readonly client: RecordingClient }> {
+async function startWorldAndClient(): Promise<{
+  readonly world: CourseWorld;
+  readonly client: RecordingClient;
+}> {
   const world = await CourseWorld.start(rules);
-  const initial = [{ item: name, quantity: 10, volume: 0, priceMinor }];
+  const initial = [{ item: itemName, quantity: 10, volume: 0, priceMinor }];
   return { world, client: new RecordingClient(world, { complete: true, positions: false, initial }) };
 }
 
 /** Measures a violation of guarantee P3: the units taken from the catalog, minus those of the orders in a replica's log. */
 function unitsWithoutAnOrder(world: CourseWorld, replica: number): number {
-  const byNumber = new Map(world.log(replica).map((order) => [order.number, order]));
+  const byNumber = new Map(world.orderLog(replica).map((order) => [order.number, order]));
   let told = 0;
   for (const { side, quantity } of byNumber.values()) told += side === "buy" ? quantity : -quantity;
-  return 10 - world.stock(name) - told;
+  return 10 - world.stock(itemName) - told;
 }
 
 test("without faults, the published protocol's history is accepted and its replicas have identical files", async () => {
-  const { world, client } = await begin();
-  assert.equal(await client.read(1, name), 10);
+  const { world, client } = await startWorldAndClient();
+  assert.equal(await client.read(1, itemName), 10);
   assert.equal(await client.order(1, buy(3)), 0);
-  assert.equal(await client.read(2, name), 7);
-  assert.equal(await client.read(1, name), 7);
+  assert.equal(await client.read(2, itemName), 7);
+  assert.equal(await client.read(1, itemName), 7);
   assert.deepEqual(
     await Promise.all([
       client.order(1, buy(2)),
-      client.order(2, { name, side: "sell", quantity: 5 }),
+      client.order(2, { name: itemName, side: "sell", quantity: 5 }),
       client.order(3, buy(4)),
     ]),
     [1, 2, 3],
@@ -46,34 +49,35 @@ test("without faults, the published protocol's history is accepted and its repli
   assert.equal(await client.order(2, buy(100)), undefined);
   for (const number of [0, 1, 2, 3]) assert.equal(await client.query(3, number), true);
   assert.equal(await client.query(3, 4), false);
-  assert.equal(await client.read(3, name), 6);
+  assert.equal(await client.read(3, itemName), 6);
   for (const replica of [1, 2, 3]) {
     assert.equal(unitsWithoutAnOrder(world, replica), 0);
-    assert.deepEqual(world.log(replica), world.log(3));
+    assert.deepEqual(world.orderLog(replica), world.orderLog(3));
   }
-  world.end();
-  await assertAccepted(client);
+  world.assertAllMessagesSeen();
+  await assertHistoryAccepted(client);
 });
 
 test("a restarted follower copies the orders that it missed", async () => {
-  const { world, client } = await begin();
+  const { world, client } = await startWorldAndClient();
   await client.order(1, buy(1));
   world.kill("order-2");
   await client.order(1, buy(2));
   await world.startReplica(2);
   await client.order(1, buy(3));
-  assert.deepEqual(world.log(2), world.log(3));
-  assert.equal(world.log(2).length, 3);
-  await assertAccepted(client);
+  assert.deepEqual(world.orderLog(2), world.orderLog(3));
+  assert.equal(world.orderLog(2).length, 3);
+  await assertHistoryAccepted(client);
 });
 
 test("the leader sends an order to one follower after the other, and answers the client only after both have acknowledged it", async () => {
-  const { world, client } = await begin();
-  const answerOf = (to: string) => world.hold({ leg: "answers", from: "order-3", to, kind: "record" });
+  const { world, client } = await startWorldAndClient();
+  const answerOf = (to: string) =>
+    world.delayMessage({ leg: "answers", from: "order-3", to, kind: "record" });
   const [first, second] = [answerOf("order-2"), answerOf("order-1")];
   const progress = async () => {
     await setImmediate();
-    return { copies: [3, 2, 1].map((id) => world.log(id).length), answers: client.operations.length };
+    return { copies: [3, 2, 1].map((id) => world.orderLog(id).length), answers: client.operations.length };
   };
   const placed = client.order(1, buy(4));
   assert.deepEqual(await progress(), { copies: [1, 1, 0], answers: 0 });
@@ -85,15 +89,15 @@ test("the leader sends an order to one follower after the other, and answers the
   world.kill("order-2");
   assert.equal(await client.query(1, 0), true);
   assert.equal(await client.order(1, buy(1)), 1);
-  await assertAccepted(client);
+  await assertHistoryAccepted(client);
 });
 
 for (const leg of ["asks", "answers"] as const) {
   test(`an order placed while a replica catches up is stored by that replica exactly once (placed while the last peer ${leg === "asks" ? "is asked" : "answers"})`, async () => {
-    const { world, client } = await begin();
+    const { world, client } = await startWorldAndClient();
     world.kill("order-1");
     await client.order(1, buy(1));
-    const slow = world.hold({ leg, from: "order-1", to: "order-2", kind: "missed" });
+    const slow = world.delayMessage({ leg, from: "order-1", to: "order-2", kind: "missed" });
     const started = world.startReplica(1);
     await slow.reached;
     const placed = client.order(1, buy(2));
@@ -101,14 +105,14 @@ for (const leg of ["asks", "answers"] as const) {
     slow.release();
     await Promise.all([started, placed]);
     assert.deepEqual(
-      world.log(1).map(({ number }) => number),
+      world.orderLog(1).map(({ number }) => number),
       [0, 1],
     );
   });
 }
 
 test("a leader that restarts without the front-end noticing still replicates new orders, and serves old ones to a replica that catches up", async () => {
-  const { world, client } = await begin();
+  const { world, client } = await startWorldAndClient();
   for (const follower of ["order-1", "order-2"]) world.kill(follower);
   await client.order(1, buy(1));
   world.kill("order-3");
@@ -116,44 +120,46 @@ test("a leader that restarts without the front-end noticing still replicates new
   await world.startReplica(1);
   await client.order(1, buy(2));
   assert.deepEqual(
-    world.log(1).map(({ number }) => number),
+    world.orderLog(1).map(({ number }) => number),
     [0, 1],
   );
 });
 
 test("an order is not resent if the leader reports that the catalog did not answer", async () => {
-  const { world } = await begin();
-  world.lose({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" });
+  const { world } = await startWorldAndClient();
+  world.loseMessage({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" });
   await assert.rejects(world.frontEnd.order(buy(4)), /no answer from the catalog/);
-  assert.equal(world.stock(name), 6);
+  assert.equal(world.stock(itemName), 6);
 });
 
 test("1. an order that was confirmed is lost, if its leader is cut off from the followers and then dies", async () => {
-  const { world, client } = await begin();
-  for (const to of ["order-2", "order-1"]) world.lose({ leg: "asks", from: "order-3", to, kind: "record" });
+  const { world, client } = await startWorldAndClient();
+  for (const to of ["order-2", "order-1"])
+    world.loseMessage({ leg: "asks", from: "order-3", to, kind: "record" });
   assert.equal(await client.order(1, buy(4)), 0);
   world.kill("order-3");
   assert.equal(await client.query(1, 0), false);
-  assert.equal(world.log(2).length, 0);
+  assert.equal(world.orderLog(2).length, 0);
   assert.equal(unitsWithoutAnOrder(world, 2), 4);
-  world.end();
-  await assertRejected(client, "order buy 4 by 1", "query #0 by 1");
+  world.assertAllMessagesSeen();
+  await assertHistoryRejected(client, "order buy 4 by 1", "query #0 by 1");
 });
 
 test("1b. a lost order's number is reused, so a query for it shows another client's order", async () => {
-  const { world, client } = await begin();
-  for (const to of ["order-2", "order-1"]) world.lose({ leg: "asks", from: "order-3", to, kind: "record" });
+  const { world, client } = await startWorldAndClient();
+  for (const to of ["order-2", "order-1"])
+    world.loseMessage({ leg: "asks", from: "order-3", to, kind: "record" });
   assert.equal(await client.order(1, buy(4)), 0);
   world.kill("order-3");
   assert.equal(await client.order(2, buy(1)), 0);
   assert.equal(await client.query(1, 0), true);
-  await assertRejected(client, "order buy 4 by 1", "query #0 by 1");
+  await assertHistoryRejected(client, "order buy 4 by 1", "query #0 by 1");
 });
 
 test("1c. without any lost message, crashes make a query show the wrong order, if an old leader returns with another order under the same number", async () => {
-  const { world, client } = await begin();
-  const unsent = world.hold({ leg: "asks", from: "order-3", to: "order-2", kind: "record" });
-  const resent = world.hold({ leg: "asks", from: "frontend", to: "order-2", kind: "trade" });
+  const { world, client } = await startWorldAndClient();
+  const unsent = world.delayMessage({ leg: "asks", from: "order-3", to: "order-2", kind: "record" });
+  const resent = world.delayMessage({ leg: "asks", from: "frontend", to: "order-2", kind: "trade" });
   const first = client.order(1, buy(4));
   await unsent.reached;
   world.kill("order-3");
@@ -168,39 +174,39 @@ test("1c. without any lost message, crashes make a query show the wrong order, i
 });
 
 test("2. an order is carried out twice, if the leader dies before its reply arrives and the front-end resends the order to the next leader", async () => {
-  const { world, client } = await begin();
-  const dead = world.when({ leg: "answers", from: "frontend", to: "order-3", kind: "trade" }, () => {
+  const { world, client } = await startWorldAndClient();
+  const dead = world.onMessage({ leg: "answers", from: "frontend", to: "order-3", kind: "trade" }, () => {
     world.kill("order-3");
   });
   assert.equal(await client.order(1, buy(4)), 1);
   await dead;
-  assert.equal(await client.read(1, name), 2);
+  assert.equal(await client.read(1, itemName), 2);
   assert.deepEqual(
-    world.log(2).map(({ number, quantity }) => [number, quantity]),
+    world.orderLog(2).map(({ number, quantity }) => [number, quantity]),
     [
       [0, 4],
       [1, 4],
     ],
   );
-  await assertRejected(client, "order buy 4 by 1", "read by 1");
+  await assertHistoryRejected(client, "order buy 4 by 1", "read by 1");
 });
 
 test("3. stock is taken without an order, if the leader dies after updating the catalog and before writing its log", async () => {
-  const { world, client } = await begin();
-  const dead = world.when({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" }, () => {
+  const { world, client } = await startWorldAndClient();
+  const dead = world.onMessage({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" }, () => {
     world.kill("order-3");
   });
   // The client is refused although nobody else has bought anything.
   assert.equal(await client.order(1, buy(10)), undefined);
   await dead;
-  assert.equal(world.stock(name), 0);
+  assert.equal(world.stock(itemName), 0);
   for (const replica of [1, 2, 3]) assert.equal(unitsWithoutAnOrder(world, replica), 10);
-  await assertRejected(client, "order buy 10 by 1");
+  await assertHistoryRejected(client, "order buy 10 by 1");
 });
 
 test("4. a leader that resumes after a pause reuses an order number that its successor has assigned", async () => {
-  const { world, client } = await begin();
-  const asleep = world.when({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" }, () => {
+  const { world, client } = await startWorldAndClient();
+  const asleep = world.onMessage({ leg: "answers", from: "order-3", to: "catalog", kind: "trade" }, () => {
     world.pause("order-3");
   });
   const first = client.order(1, buy(4));
@@ -210,8 +216,8 @@ test("4. a leader that resumes after a pause reuses an order number that its suc
   assert.equal(await client.order(2, buy(1)), 0);
   await world.resume("order-3");
   assert.equal(await first, 0);
-  await assertRejected(client, "order buy 4 by 1", "order buy 1 by 2");
-  const told = (replica: number) => world.log(replica).map(({ number, quantity }) => [number, quantity]);
+  await assertHistoryRejected(client, "order buy 4 by 1", "order buy 1 by 2");
+  const told = (replica: number) => world.orderLog(replica).map(({ number, quantity }) => [number, quantity]);
   assert.deepEqual(told(2), [[0, 1]]);
   // The old leader restarts, asks for orders after its last number, and gets none.
   world.kill("order-3");
@@ -220,26 +226,26 @@ test("4. a leader that resumes after a pause reuses an order number that its suc
 });
 
 test("5. a read is stale after a confirmed order, if a cache invalidation is lost", async () => {
-  const { world, client } = await begin();
-  assert.equal(await client.read(1, name), 10);
-  world.lose({ leg: "asks", from: "catalog", to: "frontend", kind: "invalidate" });
+  const { world, client } = await startWorldAndClient();
+  assert.equal(await client.read(1, itemName), 10);
+  world.loseMessage({ leg: "asks", from: "catalog", to: "frontend", kind: "invalidate" });
   assert.equal(await client.order(2, buy(4)), 0);
-  assert.equal(await client.read(1, name), 10);
-  assert.equal(world.stock(name), 6);
-  world.end();
-  await assertRejected(client, "order buy 4 by 2", "read by 1");
+  assert.equal(await client.read(1, itemName), 10);
+  assert.equal(world.stock(itemName), 6);
+  world.assertAllMessagesSeen();
+  await assertHistoryRejected(client, "order buy 4 by 2", "read by 1");
 });
 
 test("5b. a read is stale after a confirmed order, if an invalidation overtakes the catalog's reply", async () => {
-  const { world, client } = await begin();
-  const slow = world.hold({ leg: "answers", from: "frontend", to: "catalog", kind: "look-up" });
-  const early = client.read(1, name);
+  const { world, client } = await startWorldAndClient();
+  const slow = world.delayMessage({ leg: "answers", from: "frontend", to: "catalog", kind: "look-up" });
+  const early = client.read(1, itemName);
   await slow.reached;
   assert.equal(await client.order(2, buy(4)), 0);
   slow.release();
   // The old stock is a correct answer here, because the read began before the order. The fault is that the front-end
   // then caches it.
   assert.equal(await early, 10);
-  assert.equal(await client.read(1, name), 10);
-  await assertRejected(client, "order buy 4 by 2", "read by 1");
+  assert.equal(await client.read(1, itemName), 10);
+  await assertHistoryRejected(client, "order buy 4 by 2", "read by 1");
 });

@@ -8,7 +8,7 @@
 import { setImmediate } from "node:timers/promises";
 import { assert, present } from "../../../src/lib/assert.ts";
 import { Catalog, type CourseRules } from "../catalog.ts";
-import { type CourseFiles, readLines } from "../files.ts";
+import { type CourseFiles, parseJsonLines } from "../files.ts";
 import { FrontEnd } from "../frontend.ts";
 import {
   type CourseItem,
@@ -34,14 +34,14 @@ export interface Message {
 }
 
 /** What happens to a message. The sender notices a lost one as a broken connection. */
-type Fate = "arrives" | "lost";
+type MessageFate = "arrives" | "lost";
 
-interface Rule {
+interface MessageRule {
   readonly message: Message;
-  readonly decide: () => Fate | Promise<Fate>;
+  readonly decide: () => MessageFate | Promise<MessageFate>;
 }
 
-const never = new Promise<never>(() => undefined);
+const neverSettles = new Promise<never>(() => undefined);
 
 /** One run of a process. After its end none of its requests or writes are completed. */
 class Incarnation {
@@ -73,8 +73,8 @@ export class CourseWorld {
   /** Each process's files, keyed by the process's name. They survive a kill of the process. */
   readonly #disks = new Map<string, Map<string, string>>();
   /** Messages for paused processes, in order of arrival. */
-  readonly #paused = new Map<string, (() => void)[]>();
-  #fates: Rule[] = [];
+  readonly #pausedInboxes = new Map<string, (() => void)[]>();
+  #messageRules: MessageRule[] = [];
   #frontEnd: FrontEnd | undefined;
 
   private constructor(rules: CourseRules) {
@@ -94,31 +94,31 @@ export class CourseWorld {
   }
 
   /** Lose the next matching message. */
-  lose(message: Message): void {
-    this.#fates.push({ message, decide: () => "lost" });
+  loseMessage(message: Message): void {
+    this.#messageRules.push({ message, decide: () => "lost" });
   }
 
   /** Calls `happens` while the next matching message is in flight. The returned promise resolves after that call. */
-  when(message: Message, happens: () => void): Promise<void> {
+  onMessage(message: Message, happens: () => void): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const decide = (): Fate => {
+    const decide = (): MessageFate => {
       happens();
       resolve();
       return "arrives";
     };
-    this.#fates.push({ message, decide });
+    this.#messageRules.push({ message, decide });
     return promise;
   }
 
   /** Delay the next matching message: it is in flight once `reached` resolves, and arrives after `release`. */
-  hold(message: Message): { readonly reached: Promise<void>; release(): void } {
-    const released = Promise.withResolvers<Fate>();
+  delayMessage(message: Message): { readonly reached: Promise<void>; release(): void } {
+    const released = Promise.withResolvers<MessageFate>();
     const reached = Promise.withResolvers<void>();
-    const decide = (): Promise<Fate> => {
+    const decide = (): Promise<MessageFate> => {
       reached.resolve();
       return released.promise;
     };
-    this.#fates.push({ message, decide });
+    this.#messageRules.push({ message, decide });
     return { reached: reached.promise, release: () => released.resolve("arrives") };
   }
 
@@ -131,13 +131,13 @@ export class CourseWorld {
    * trades, which wait for the answer.
    */
   pause(name: string): void {
-    this.#paused.set(name, []);
+    this.#pausedInboxes.set(name, []);
   }
 
   /** Resumes a paused process, and delivers its queued messages one after another. */
   async resume(name: string): Promise<void> {
-    const inbox = this.#paused.get(name) ?? [];
-    this.#paused.delete(name);
+    const inbox = this.#pausedInboxes.get(name) ?? [];
+    this.#pausedInboxes.delete(name);
     for (const arrive of inbox) {
       arrive();
       // Wait one turn of the event loop, so that this message has had all its effects before the next is delivered.
@@ -146,7 +146,7 @@ export class CourseWorld {
   }
 
   async startReplica(id: number): Promise<void> {
-    const incarnation = this.#begin(`order-${id}`);
+    const incarnation = this.#beginIncarnation(`order-${id}`);
     const others = [3, 2, 1].filter((other) => other !== id);
     const peers = new Map(others.map((other) => [other, this.#link(incarnation, `order-${other}`)]));
     const ports = { files: this.#files(incarnation), catalog: this.#link(incarnation, "catalog"), peers };
@@ -156,25 +156,27 @@ export class CourseWorld {
   }
 
   /** The content of a replica's order log. */
-  log(id: number): readonly CourseOrder[] {
-    return readLines<CourseOrder>(this.#disk(`order-${id}`).get("orders.log") ?? "").lines;
+  orderLog(id: number): readonly CourseOrder[] {
+    return parseJsonLines<CourseOrder>(this.#disk(`order-${id}`).get("orders.log") ?? "").lines;
   }
 
   /** An item's stock according to the catalog's file. */
   stock(name: string): number {
-    const [items] = readLines<readonly CourseItem[]>(this.#disk("catalog").get("stock.json") ?? "").lines;
+    const [items] = parseJsonLines<readonly CourseItem[]>(
+      this.#disk("catalog").get("stock.json") ?? "",
+    ).lines;
     const item = (items ?? this.#rules.items).find((one) => one.name === name);
     return present(item, name).quantity;
   }
 
   /** Asserts that every message that the test wanted to lose, delay or intercept was really sent. */
-  end(): void {
-    const waiting = this.#fates.map(({ message }) => message);
+  assertAllMessagesSeen(): void {
+    const waiting = this.#messageRules.map(({ message }) => message);
     assert(waiting.length === 0, () => `these messages were never sent: ${JSON.stringify(waiting)}`);
   }
 
   async #startCatalog(): Promise<void> {
-    const incarnation = this.#begin("catalog");
+    const incarnation = this.#beginIncarnation("catalog");
     const catalog = new Catalog(this.#rules, this.#files(incarnation));
     await catalog.load();
     catalog.cachingFrontends.add(this.#link(incarnation, "frontend"));
@@ -182,7 +184,7 @@ export class CourseWorld {
   }
 
   async #startFrontEnd(): Promise<void> {
-    const incarnation = this.#begin("frontend");
+    const incarnation = this.#beginIncarnation("frontend");
     const orders = new Map([1, 2, 3].map((id) => [id, this.#link(incarnation, `order-${id}`)]));
     const labels = { resource: "stocks", currency: "USD" };
     const catalog = this.#link(incarnation, "catalog");
@@ -192,7 +194,7 @@ export class CourseWorld {
     await frontEnd.chooseLeader();
   }
 
-  #begin(name: string): Incarnation {
+  #beginIncarnation(name: string): Incarnation {
     const incarnation = new Incarnation(name);
     this.#incarnations.set(name, incarnation);
     return incarnation;
@@ -205,11 +207,11 @@ export class CourseWorld {
   #link(own: Incarnation, to: string): Link {
     return {
       ask: async (request) => {
-        if (own.isOver) return await never;
+        if (own.isOver) return await neverSettles;
         try {
           return await this.#ask(own.name, to, request);
         } finally {
-          if (own.isOver) await never;
+          if (own.isOver) await neverSettles;
         }
       },
     };
@@ -218,32 +220,32 @@ export class CourseWorld {
   async #ask(from: string, to: string, request: Request): Promise<Reply> {
     const other = this.#incarnations.get(to);
     if (other?.handle === undefined || other.isOver) throw new NoAnswer(`${to} does not listen`);
-    const answered = this.#carryOut(from, other, request);
+    const answered = this.#deliverAndHandle(from, other, request);
     answered.catch(() => undefined);
-    if (this.#paused.has(to) && request.kind !== "trade") throw new NoAnswer(`${to} is silent`);
+    if (this.#pausedInboxes.has(to) && request.kind !== "trade") throw new NoAnswer(`${to} is silent`);
     return await Promise.race([answered, other.ended]);
   }
 
-  async #carryOut(from: string, other: Incarnation, request: Request): Promise<Reply> {
+  async #deliverAndHandle(from: string, other: Incarnation, request: Request): Promise<Reply> {
     const message = { from, to: other.name, kind: request.kind };
-    await this.#carry({ ...message, leg: "asks" });
-    await this.#awake(other.name);
+    await this.#applyMessageRule({ ...message, leg: "asks" });
+    await this.#waitWhilePaused(other.name);
     if (other.isOver) return await other.ended;
     const reply = await present(other.handle, "its handler")(request);
-    await this.#carry({ ...message, leg: "answers" });
-    await this.#awake(from);
+    await this.#applyMessageRule({ ...message, leg: "answers" });
+    await this.#waitWhilePaused(from);
     return reply;
   }
 
-  async #awake(name: string): Promise<void> {
-    const inbox = this.#paused.get(name);
+  async #waitWhilePaused(name: string): Promise<void> {
+    const inbox = this.#pausedInboxes.get(name);
     if (inbox !== undefined) await new Promise<void>((resolve) => inbox.push(resolve));
   }
 
-  async #carry(message: Message): Promise<void> {
-    const rule = this.#fates.find((one) => matchesMessage(one.message, message));
+  async #applyMessageRule(message: Message): Promise<void> {
+    const rule = this.#messageRules.find((one) => matchesMessage(one.message, message));
     if (rule === undefined) return;
-    this.#fates = this.#fates.filter((one) => one !== rule);
+    this.#messageRules = this.#messageRules.filter((one) => one !== rule);
     if ((await rule.decide()) === "lost") throw new NoAnswer(`${message.kind} to ${message.to} was lost`);
   }
 
@@ -256,7 +258,7 @@ export class CourseWorld {
   #files(own: Incarnation): CourseFiles {
     const disk = this.#disk(own.name);
     const write = async (file: string, text: string): Promise<void> => {
-      if (own.isOver) await never;
+      if (own.isOver) await neverSettles;
       disk.set(file, text);
     };
     return {

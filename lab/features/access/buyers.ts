@@ -5,10 +5,17 @@
  */
 import type { Operation } from "../../check/history.ts";
 import type { Clients, Sender } from "../../sim/market/clients.ts";
-import { writeUntilAnswered, writeWithKey } from "../../sim/market/retried-write.ts";
-import type { Scene } from "../../sim/market/simulated-feature.ts";
+import { writeUntilAnswered, writeWithNewKey } from "../../sim/market/retried-write.ts";
+import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import type { Write } from "../../sim/market/writes.ts";
-import { confirmation, extension, type HeldUnits, hold, queryHold, release } from "../holds/requests.ts";
+import {
+  confirmHoldWrite,
+  extendHoldWrite,
+  type HeldUnits,
+  holdWrite,
+  queryHold,
+  releaseHoldWrite,
+} from "../holds/requests.ts";
 import type { Callers } from "./callers.ts";
 import type { Operator } from "./operator.ts";
 import type { AccessSituation } from "./situations.ts";
@@ -16,49 +23,54 @@ import type { AccessSituation } from "./situations.ts";
 /**
  * Two names differ only in case. A search by customer finds both, but the market must treat them as different buyers.
  */
-const names = ["ann@example.com", "Ann@example.com", "bob"] as const;
+const buyerNames = ["ann@example.com", "Ann@example.com", "bob"] as const;
 const tabsPerBuyer = 2;
 const holdDurations = [1, 2, 3, 8] as const;
 /** Each array gives the quantities of one hold's lines. No single hold exceeds the limit of units per buyer. */
-const baskets = [[1], [2], [3], [1, 1], [1, 2]] as const;
+const holdQuantities = [[1], [2], [3], [1, 1], [1, 2]] as const;
 const foreignAccessEveryMs = 400;
 /**
  * A buyer who tries to access another buyer's hold or order picks among this many of the newest, because new holds are
  * likely to be active.
  */
-const recentHolds = 5;
-const firstClient = 3_000_000;
+const recentHoldCount = 5;
+const firstBuyerClientId = 3_000_000;
 
 export class Buyers {
   readonly #clients: Clients;
   readonly #callers: Callers;
   readonly #operator: Operator;
-  readonly #reached: (situation: AccessSituation) => void;
-  readonly #held: (HeldUnits & { readonly buyer: string })[] = [];
-  readonly #orders: number[] = [];
-  readonly #lastKeys = new Map<string, number>();
+  readonly #reportSituation: (situation: AccessSituation) => void;
+  readonly #createdHolds: (HeldUnits & { readonly buyer: string })[] = [];
+  readonly #orderNumbers: number[] = [];
+  readonly #lastKeyNumberByBuyer = new Map<string, number>();
 
-  constructor({ clients, reached }: Scene<AccessSituation>, callers: Callers, operator: Operator) {
+  constructor(
+    { clients, reached }: SimulationContext<AccessSituation>,
+    callers: Callers,
+    operator: Operator,
+  ) {
     this.#clients = clients;
     this.#callers = callers;
     this.#operator = operator;
-    this.#reached = reached;
+    this.#reportSituation = reached;
   }
 
   start(): void {
-    for (const [i, buyer] of names.entries())
-      for (let tab = 0; tab < tabsPerBuyer; tab++) void this.#keepShopping(firstClient + i, buyer);
-    this.#clients.repeat(foreignAccessEveryMs, () => this.#pry());
+    for (const [i, buyer] of buyerNames.entries())
+      for (let tab = 0; tab < tabsPerBuyer; tab++) void this.#keepShopping(firstBuyerClientId + i, buyer);
+    this.#clients.repeat(foreignAccessEveryMs, () => this.#tryForeignAccess());
   }
 
   /**
    * Reads the final state of every buyer's hold with the shop's API key, and retries each read until it is answered.
    */
-  async queryAll(): Promise<void> {
+  async queryAllHolds(): Promise<void> {
     const clients = this.#clients;
     await Promise.all(
-      this.#held.map(async (held) => {
-        while ((await queryHold(clients, firstClient, held)) === undefined) await clients.http.wait(100);
+      this.#createdHolds.map(async (held) => {
+        while ((await queryHold(clients, firstBuyerClientId, held)) === undefined)
+          await clients.http.wait(100);
       }),
     );
   }
@@ -70,49 +82,53 @@ export class Buyers {
   async #keepShopping(client: number, buyer: string): Promise<void> {
     const clients = this.#clients;
     while (!clients.isStopped) {
-      if (this.#hasTokens && !clients.isBusy) await this.#shop(client, buyer);
+      if (this.#hasTokens && !clients.isBusy) await this.#holdAndFollowUp(client, buyer);
       await clients.http.wait(clients.schedule.random() * 1_500);
     }
   }
 
-  async #shop(client: number, buyer: string): Promise<void> {
+  async #holdAndFollowUp(client: number, buyer: string): Promise<void> {
     const clients = this.#clients;
     const { schedule, http } = clients;
-    const lines = schedule.pick(baskets).map((quantity) => {
+    const lines = schedule.pick(holdQuantities).map((quantity) => {
       return { item: schedule.pick(["Rope", "Rope", "Chair"]), quantity };
     });
-    const made = await this.#write(
+    const made = await this.#writeAsBuyer(
       client,
       buyer,
-      hold({ side: "buy", lines, short: false }, schedule.pick(holdDurations)),
+      holdWrite({ side: "buy", lines, short: false }, schedule.pick(holdDurations)),
     );
     if (made?.status !== 200 || made.hold === undefined) return;
     const held = { hold: made.hold, lines, reference: undefined, buyer };
-    this.#held.push(held);
+    this.#createdHolds.push(held);
     await http.wait(schedule.random() * 1_200);
     if (clients.isStopped) return;
     const plan = schedule.pick(["release", "release", "extend", "pay", "leave"]);
-    if (plan === "extend") await this.#write(client, buyer, extension(held, schedule.pick(holdDurations)));
+    if (plan === "extend")
+      await this.#writeAsBuyer(client, buyer, extendHoldWrite(held, schedule.pick(holdDurations)));
     if (plan === "release")
-      await this.#write(client, buyer, { ...release(held), others: [extension(held, 1).request] });
+      await this.#writeAsBuyer(client, buyer, {
+        ...releaseHoldWrite(held),
+        others: [extendHoldWrite(held, 1).request],
+      });
     if (plan !== "pay") return;
-    const { number } = (await writeWithKey(clients, client, confirmation(held, "paid"))) ?? {};
+    const { number } = (await writeWithNewKey(clients, client, confirmHoldWrite(held, "paid"))) ?? {};
     if (number === undefined) return;
-    this.#orders.push(number);
-    this.#reached("a buyer's hold was confirmed");
+    this.#orderNumbers.push(number);
+    this.#reportSituation("a buyer's hold was confirmed");
   }
 
   /**
    * Sends a write with the buyer's token until it is answered. On purpose, all buyers send the same idempotency keys as
    * the shop (`key-1`, `key-2`, ...). The history tells them apart by prefixing each key with the buyer's name.
    */
-  #write(client: number, buyer: string, write: Write): Promise<Operation | undefined> {
+  #writeAsBuyer(client: number, buyer: string, write: Write): Promise<Operation | undefined> {
     const { schedule, ports } = this.#clients;
-    const number = (this.#lastKeys.get(buyer) ?? 0) + 1;
-    this.#lastKeys.set(buyer, number);
+    const number = (this.#lastKeyNumberByBuyer.get(buyer) ?? 0) + 1;
+    this.#lastKeyNumberByBuyer.set(buyer, number);
     const key = `key-${number}`;
-    const withToken = this.#callers.sender((port) =>
-      this.#callers.token(this.#operator.shopKey, buyer, port),
+    const withToken = this.#callers.authenticatedSender((port) =>
+      this.#callers.buyerToken(this.#operator.shopKey, buyer, port),
     );
     const sender: Sender = (port, request, timeoutMs) =>
       withToken(port, { ...request, headers: { ...request.headers, "idempotency-key": key } }, timeoutMs);
@@ -137,18 +153,25 @@ export class Buyers {
    * Lets a buyer try to read arbitrary orders, or to read, extend or release another buyer's hold. These requests must
    * have no effect, so they are not recorded in the history.
    */
-  #pry(): void {
-    const { schedule, ports, nextNumber } = this.#clients;
-    if (this.#held.length === 0) return;
-    const held = schedule.pick(this.#held.slice(-recentHolds));
-    const buyer = schedule.pick(names.filter((name) => name !== held.buyer));
-    const number = schedule.pick([...this.#orders.slice(-recentHolds), schedule.between(0, nextNumber)]);
+  #tryForeignAccess(): void {
+    const { schedule, ports, nextOrderNumber: nextNumber } = this.#clients;
+    if (this.#createdHolds.length === 0) return;
+    const held = schedule.pick(this.#createdHolds.slice(-recentHoldCount));
+    const buyer = schedule.pick(buyerNames.filter((name) => name !== held.buyer));
+    const number = schedule.pick([
+      ...this.#orderNumbers.slice(-recentHoldCount),
+      schedule.between(0, nextNumber),
+    ]);
     const reads = [`/holds/${held.hold}`, `/orders/${number}`, "/orders"].map((url) => ({
       method: "GET",
       url,
     }));
-    const request = schedule.pick([...reads, extension(held, 2).request, release(held).request]);
+    const request = schedule.pick([
+      ...reads,
+      extendHoldWrite(held, 2).request,
+      releaseHoldWrite(held).request,
+    ]);
     const port = schedule.pick(ports);
-    this.#callers.probe(this.#callers.token(this.#operator.shopKey, buyer, port), port, request);
+    this.#callers.sendProbe(this.#callers.buyerToken(this.#operator.shopKey, buyer, port), port, request);
   }
 }

@@ -1,14 +1,14 @@
 /** Adds credentials to the requests of simulated clients, and records every attempt for the models. */
 import type { Sender } from "../../sim/market/clients.ts";
-import type { Scene } from "../../sim/market/simulated-feature.ts";
+import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 import type { Outcome, Request } from "../../sim/modules/http.ts";
 import { signToken } from "../../sim/modules/verify-token.ts";
-import type { Author, Call } from "./model-calls.ts";
+import type { Author, RecordedCall } from "./model-calls.ts";
 import type { AccessSituation } from "./situations.ts";
 
 /** An API key, or the operator's token, with the identity that it proves. */
-export interface Key {
+export interface ApiKey {
   readonly by: Author;
   readonly secret: string;
 }
@@ -33,10 +33,10 @@ interface ReplyBody {
 }
 
 export class Callers {
-  readonly calls: Call[] = [];
-  readonly #scene: Scene<AccessSituation>;
+  readonly calls: RecordedCall[] = [];
+  readonly #scene: SimulationContext<AccessSituation>;
 
-  constructor(scene: Scene<AccessSituation>) {
+  constructor(scene: SimulationContext<AccessSituation>) {
     this.#scene = scene;
   }
 
@@ -44,7 +44,7 @@ export class Callers {
    * Signs a buyer's token. Its expiry time is based on the wall clock of the front-end at `port`, because simulated
    * clocks jump and stay wrong.
    */
-  token({ by, secret }: Key, buyer: string, port: number, lifetimeMs = 3_600_000): Credentials {
+  buyerToken({ by, secret }: ApiKey, buyer: string, port: number, lifetimeMs = 3_600_000): Credentials {
     const expiresMs = Math.ceil((this.#wallMs(port) + lifetimeMs) / tokenReuseMs) * tokenReuseMs;
     const token = signToken(by.keyId ?? 0, secret, { sub: buyer, exp: expiresMs / 1_000 });
     return { by: { ...by, buyer }, secret: token, expiresMs };
@@ -55,7 +55,7 @@ export class Callers {
    * use another API key than the first attempt. A 401 or a 429 is passed to the client as a 503: all three say that
    * this attempt had no effect, and that a later one may succeed.
    */
-  sender(credentials: (port: number) => Credentials): Sender {
+  authenticatedSender(credentials: (port: number) => Credentials): Sender {
     return async (port, request, timeoutMs) => {
       const outcome = await this.#send(credentials(port), port, request, timeoutMs);
       if (outcome.kind !== "reply") return outcome;
@@ -70,8 +70,11 @@ export class Callers {
    * Sends a request once, without retries. Its answer is only recorded in `calls`, for the access checks at the end of
    * the run.
    */
-  probe(credentials: Credentials, port: number, request: Request): void {
-    void this.#scene.clients.request(port, { ...request, sender: this.sender(() => credentials) });
+  sendProbe(credentials: Credentials, port: number, request: Request): void {
+    void this.#scene.clients.request(port, {
+      ...request,
+      sender: this.authenticatedSender(() => credentials),
+    });
   }
 
   #wallMs(port: number): number {
@@ -83,7 +86,7 @@ export class Callers {
    * Whether the front-end at `port` may believe that the market needs no API keys. True also while it is starting and
    * reports no access mode.
    */
-  #mayBeOpen(port: number): boolean {
+  #mayBelieveMarketOpen(port: number): boolean {
     const { cluster } = this.#scene;
     const { access = "open" } = cluster.processAt(cluster.network.machineAt(port))?.running?.status() ?? {};
     return access === "open";
@@ -98,11 +101,11 @@ export class Callers {
     };
     const start = clients.schedule.now;
     const startWallMs = this.#wallMs(port);
-    const isTokenRead = expiresMs !== undefined && request.url.startsWith(clients.pathOf(""));
-    const wasOpen = isTokenRead && this.#mayBeOpen(port);
+    const isTokenRead = expiresMs !== undefined && request.url.startsWith(clients.itemPath(""));
+    const wasOpen = isTokenRead && this.#mayBelieveMarketOpen(port);
     const outcome = await clients.http.request(port, { ...request, headers }, timeoutMs);
     const hasJumped = cluster.network.machineAt(port).wallShiftedAt >= start;
-    const stateAt = (wallMs: number): Call["token"] => {
+    const stateAt = (wallMs: number): RecordedCall["token"] => {
       if (expiresMs === undefined) return undefined;
       return wallMs < expiresMs ? "valid" : "expired";
     };
@@ -110,20 +113,20 @@ export class Callers {
     const isDoubtful = token !== undefined && (hasJumped || token !== stateAt(this.#wallMs(port)));
     const { method, url } = request;
     const assignedKey = outcome.kind === "reply" ? outcome.headers.get("idempotency-key") : undefined;
-    const call: Call = {
+    const call: RecordedCall = {
       ...{ by, method, url, start, end: clients.schedule.now },
       token: isDoubtful ? "doubtful" : token,
-      isOpenRead: wasOpen || (isTokenRead && this.#mayBeOpen(port)),
+      isOpenRead: wasOpen || (isTokenRead && this.#mayBelieveMarketOpen(port)),
       idempotencyKey: request.headers?.["idempotency-key"]?.replaceAll('"', "") ?? assignedKey,
-      ...answerOf(url, outcome),
+      ...summarizeReply(url, outcome),
     };
-    for (const situation of situationsOf(call, this.calls)) reached(situation);
+    for (const situation of situationsReachedBy(call, this.calls)) reached(situation);
     this.calls.push(call);
     return outcome;
   }
 }
 
-function answerOf(url: string, outcome: Outcome): Partial<Call> {
+function summarizeReply(url: string, outcome: Outcome): Partial<RecordedCall> {
   if (outcome.kind !== "reply") return {};
   const { status, headers, body } = outcome;
   const hasPurchases = /^\/(orders|holds)/.test(url);
@@ -137,11 +140,14 @@ function answerOf(url: string, outcome: Outcome): Partial<Call> {
     isSlowed: headers.get("ratelimit-policy")?.includes("wrong-credentials") === true,
     hasFigures: body.includes('"unitsSold":'),
     isReplayed: headers.has("idempotent-replayed"),
-    shown: shown as Required<Call>["shown"],
+    shown: shown as Required<RecordedCall>["shown"],
   };
 }
 
-function* situationsOf(call: Call, earlier: readonly Call[]): Iterable<AccessSituation> {
+function* situationsReachedBy(
+  call: RecordedCall,
+  earlier: readonly RecordedCall[],
+): Iterable<AccessSituation> {
   const { by, token, method, url, status, reason, idempotencyKey } = call;
   if (reason === "unauthorized")
     yield by === undefined ? "a stranger was refused" : "a key was revoked while its change was under way";
@@ -152,7 +158,7 @@ function* situationsOf(call: Call, earlier: readonly Call[]): Iterable<AccessSit
   if (status !== 200 || method === "GET") return;
   if (by === undefined) yield "a stranger ordered while the market was open";
   if (by?.buyer !== undefined && url === "/holds") yield "a buyer held units";
-  const hadOtherKey = (other: Call): boolean =>
+  const hadOtherKey = (other: RecordedCall): boolean =>
     other.idempotencyKey === idempotencyKey && other.by?.buyer === by?.buyer && other.by?.keyId !== by?.keyId;
   if (call.isReplayed === true && earlier.some(hadOtherKey)) yield "an answer was replayed to a rotated key";
 }

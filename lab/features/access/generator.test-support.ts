@@ -5,9 +5,9 @@ import { accessKinds, scopes } from "../../../src/features/access/tables.ts";
 import { position } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
-const kind = fc.constantFrom(...accessKinds);
-const limit = fc.integer({ min: 0, max: 6 });
-const plain = { noNullPrototype: true } as const;
+const accessKindArbitrary = fc.constantFrom(...accessKinds);
+const limitArbitrary = fc.integer({ min: 0, max: 6 });
+const plainObjectOptions = { noNullPrototype: true } as const;
 
 export const generator: CommandGenerator<typeof access> = {
   "add-key": {
@@ -37,8 +37,13 @@ export const generator: CommandGenerator<typeof access> = {
       .tuple(
         requestId,
         fc.record(
-          { kind, unitsPerBuyer: limit, secondsPerItem: limit, hideSalesFigures: fc.boolean() },
-          { requiredKeys: [], ...plain },
+          {
+            kind: accessKindArbitrary,
+            unitsPerBuyer: limitArbitrary,
+            secondsPerItem: limitArbitrary,
+            hideSalesFigures: fc.boolean(),
+          },
+          { requiredKeys: [], ...plainObjectOptions },
         ),
       )
       .map(([id, changes]) => ({ kind: "set-access", id, changes })),
@@ -47,7 +52,7 @@ export const generator: CommandGenerator<typeof access> = {
     weight: 1,
     arbitrary: fc
       .record(
-        { access: kind, run: limit, isMinimum: fc.constant(true as const) },
+        { access: accessKindArbitrary, run: limitArbitrary, isMinimum: fc.constant(true as const) },
         { requiredKeys: ["access", "run"] },
       )
       .map((fields) => ({ kind: "start-access", ...fields })),

@@ -4,13 +4,13 @@ import type { JournalChange } from "../../../src/app/schema.ts";
 import { type AccessKind, defaultAccess } from "../../../src/features/access/tables.ts";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { itemId, position, ticks } from "../../../src/lib/units.ts";
-import { limitProblem } from "./invariants.ts";
+import { findBuyerLimitViolation } from "./invariants.ts";
 
 /**
  * Builds a journal in which Ann makes these holds of a lamp, and checks it against buyer limits of 4 units and 3
  * seconds. Returns the violation, or "".
  */
-function problemOf(
+function checkHoldsAgainstLimits(
   kind: AccessKind,
   holds: readonly (readonly [from: number, expires: number, units: number])[],
 ): string {
@@ -28,13 +28,15 @@ function problemOf(
   });
   const rows: JournalChange[][] = [[{ kind: "access-changed", access }], ...made];
   return (
-    limitProblem({ journal: rows.map((entries, i) => ({ position: position(i + 1), at: 0, entries })) }) ?? ""
+    findBuyerLimitViolation({
+      journal: rows.map((entries, i) => ({ position: position(i + 1), at: 0, entries })),
+    }) ?? ""
   );
 }
 
 test("the unit limit applies to the sum of a buyer's active holds, unless the market is open", () => {
   assert.equal(
-    problemOf("shop", [
+    checkHoldsAgainstLimits("shop", [
       [0, 2, 3],
       [1, 3, 1],
       [2, 4, 3],
@@ -42,25 +44,25 @@ test("the unit limit applies to the sum of a buyer's active holds, unless the ma
     "",
   );
   assert.match(
-    problemOf("shop", [
+    checkHoldsAgainstLimits("shop", [
       [0, 2, 3],
       [1, 3, 2],
     ]),
     /too many units/,
   );
-  assert.equal(problemOf("open", [[0, 9, 5]]), "");
+  assert.equal(checkHoldsAgainstLimits("open", [[0, 9, 5]]), "");
 });
 
 test("a buyer's holding time accumulates, and resets once the item was not held for the length of the limit", () => {
   assert.equal(
-    problemOf("shop", [
+    checkHoldsAgainstLimits("shop", [
       [0, 4, 1],
       [7, 11, 1],
     ]),
     "",
   );
   assert.match(
-    problemOf("shop", [
+    checkHoldsAgainstLimits("shop", [
       [0, 3, 1],
       [5, 7, 1],
     ]),

@@ -7,24 +7,24 @@ import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
 
 /** The limits for buyers. A value of 0 means no limit. */
-interface Limits {
+interface BuyerLimits {
   readonly unitsPerBuyer: number;
   readonly secondsPerItem: number;
 }
 
-const noLimits: Limits = { unitsPerBuyer: 0, secondsPerItem: 0 };
+const noLimits: BuyerLimits = { unitsPerBuyer: 0, secondsPerItem: 0 };
 
 /** The time between two changes of the market's access settings. */
-interface Period {
-  readonly limits: Limits;
+interface AccessPeriod {
+  readonly limits: BuyerLimits;
   /** The holds that buyers made in this period, keyed by position, as they were at the period's end. */
   readonly holds: Map<number, HoldRow>;
 }
 
 /** Describes a violation of the buyers' limits, or returns `undefined` if there is none. */
-export function limitProblem({ journal }: Pick<ReplicaRows, "journal">): string | undefined {
+export function findBuyerLimitViolation({ journal }: Pick<ReplicaRows, "journal">): string | undefined {
   const active = new Map<number, HoldRow>();
-  let period: Period = { limits: noLimits, holds: new Map() };
+  let period: AccessPeriod = { limits: noLimits, holds: new Map() };
   const periods = [period];
   for (const { entries } of journal) {
     const isByBuyer = entries.some((entry) => entry.kind === "acted" && entry.isBuyer);
@@ -39,17 +39,17 @@ export function limitProblem({ journal }: Pick<ReplicaRows, "journal">): string 
       else active.delete(hold.position);
       const isNew = isByBuyer && entry.kind === "hold-made";
       if (isNew || period.holds.has(hold.position)) period.holds.set(hold.position, hold);
-      const problem = isNew ? unitsProblem(hold, [...active.values()], period.limits) : undefined;
+      const problem = isNew ? findUnitLimitViolation(hold, [...active.values()], period.limits) : undefined;
       if (problem !== undefined) return problem;
     }
   }
-  return periods.map(secondsProblem).find(Boolean);
+  return periods.map(findTimeLimitViolation).find(Boolean);
 }
 
-function unitsProblem(
+function findUnitLimitViolation(
   made: HoldRow,
   holds: readonly HoldRow[],
-  { unitsPerBuyer }: Limits,
+  { unitsPerBuyer }: BuyerLimits,
 ): string | undefined {
   const units = holds
     .filter(({ customer, expires }) => customer === made.customer && expires > made.tick)
@@ -59,7 +59,7 @@ function unitsProblem(
   return `a buyer holds too many units: ${made.customer} has ${units} of ${unitsPerBuyer} at position ${made.position}`;
 }
 
-function secondsProblem({ holds, limits: { secondsPerItem } }: Period): string | undefined {
+function findTimeLimitViolation({ holds, limits: { secondsPerItem } }: AccessPeriod): string | undefined {
   if (secondsPerItem === 0) return undefined;
   const heldTicks = new Map<string, Set<number>>();
   for (const { customer, lines, tick, expires, end } of holds.values()) {

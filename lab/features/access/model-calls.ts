@@ -15,7 +15,7 @@ export interface Author {
 }
 
 /** One attempt of a request. Times are in virtual milliseconds. */
-export interface Call {
+export interface RecordedCall {
   /** The caller's identity, or `undefined` for an anonymous caller. */
   readonly by: Author | undefined;
   /** The state of a buyer's token, by the front-end's clock. `doubtful`: it expired during the call, or the clock jumped. */
@@ -43,7 +43,7 @@ export interface Call {
   readonly shown?: readonly { readonly number?: number; readonly id?: unknown; readonly customer?: string }[];
 }
 
-export function describeCall({ by, method, url, start, status, reason = "" }: Call): string {
+export function describeCall({ by, method, url, start, status, reason = "" }: RecordedCall): string {
   const caller = by === undefined ? "a stranger" : JSON.stringify(by);
   return `${method} ${url} by ${caller}, sent at ${start.toFixed(1)} ms, was answered ${status} ${reason}`.trim();
 }
@@ -52,7 +52,7 @@ export function describeCall({ by, method, url, start, status, reason = "" }: Ca
  * Whether the answer shows that the front-end accepted the credentials. The reason `unauthorized` counts as accepted:
  * for a caller with an API key, it comes from a replica, so the front-end let the request pass.
  */
-function isAccepted({ status, reason }: Call): boolean {
+function wereCredentialsAccepted({ status, reason }: RecordedCall): boolean {
   return (
     status !== undefined && status !== 503 && reason !== "invalid-token" && reason !== "too-many-requests"
   );
@@ -66,7 +66,7 @@ interface Revocation {
 const notRevoked: Revocation = { sent: Number.POSITIVE_INFINITY, answered: Number.POSITIVE_INFINITY };
 
 /** Finds when each API key's revocation was first sent and first answered. The result is keyed by the API key's id. */
-function revocationsIn(calls: readonly Call[]): ReadonlyMap<number | undefined, Revocation> {
+function findRevocations(calls: readonly RecordedCall[]): ReadonlyMap<number | undefined, Revocation> {
   const revocations = new Map<number, Revocation>();
   for (const { method, url, start, end, status } of calls) {
     if (method !== "DELETE" || !url.startsWith("/keys/")) continue;
@@ -80,12 +80,12 @@ function revocationsIn(calls: readonly Call[]): ReadonlyMap<number | undefined, 
   return revocations;
 }
 
-function credentialProblem(call: Call, { sent, answered }: Revocation): string | undefined {
+function findCredentialViolation(call: RecordedCall, { sent, answered }: Revocation): string | undefined {
   const { by, token = "valid", start, end, status } = call;
   if (by === undefined || (call.isOpenRead === true && status === 200)) return undefined;
-  if (isAccepted(call) && start > answered)
+  if (wereCredentialsAccepted(call) && start > answered)
     return `a key was accepted after its revocation was answered at ${answered.toFixed(1)} ms`;
-  if (isAccepted(call) && token === "expired") return "an expired token was accepted";
+  if (wereCredentialsAccepted(call) && token === "expired") return "an expired token was accepted";
   const isRefused = status === 401 || call.isSlowed === true;
   return isRefused && token === "valid" && end < sent ? "valid credentials were refused" : undefined;
 }
@@ -94,24 +94,28 @@ function credentialProblem(call: Call, { sent, answered }: Revocation): string |
  * Checks that a buyer's call revealed no hold or order of another customer. `owners` maps each hold's URL path to its
  * customer.
  */
-function ownerProblem(call: Call, owners: ReadonlyMap<string, string | undefined>): string | undefined {
+function findOwnershipViolation(
+  call: RecordedCall,
+  owners: ReadonlyMap<string, string | undefined>,
+): string | undefined {
   const { by: { buyer } = {}, url, status = 0, shown = [] } = call;
   if (buyer === undefined) return undefined;
   if (shown.some(({ customer }) => customer !== buyer)) return "a buyer saw another's hold or order";
   const isForeign = owners.has(url) && owners.get(url) !== buyer;
-  const tellsOfIt = isAccepted(call) && ![401, 404, 504].includes(status);
+  const tellsOfIt = wereCredentialsAccepted(call) && ![401, 404, 504].includes(status);
   return isForeign && tellsOfIt ? "a buyer reached another's hold" : undefined;
 }
 
 /** Describes the first call that was answered wrongly, or returns `undefined` if there is none. */
-export function callProblem(calls: readonly Call[]): string | undefined {
-  const revocations = revocationsIn(calls);
+export function findWronglyAnsweredCall(calls: readonly RecordedCall[]): string | undefined {
+  const revocations = findRevocations(calls);
   const owners = new Map<string, string | undefined>();
   for (const { url, by, shown: [hold] = [] } of calls)
     if (url === "/holds" && hold !== undefined) owners.set(`/holds/${String(hold.id)}`, by?.buyer);
   for (const call of calls) {
     const problem =
-      credentialProblem(call, revocations.get(call.by?.keyId) ?? notRevoked) ?? ownerProblem(call, owners);
+      findCredentialViolation(call, revocations.get(call.by?.keyId) ?? notRevoked) ??
+      findOwnershipViolation(call, owners);
     if (problem !== undefined) return `${problem}: ${describeCall(call)}`;
   }
   return undefined;

@@ -1,5 +1,5 @@
 /** Checks the complete change feed: each change must have been authorised at its position, and must name the right author. */
-import { type Author, type Call, describeCall } from "./model-calls.ts";
+import { type Author, describeCall, type RecordedCall } from "./model-calls.ts";
 
 /** The fields of a change in `GET /changes` that matter here. */
 export interface FeedChange {
@@ -21,7 +21,7 @@ function needsNoAuthor({ kind, hold }: FeedChange): boolean {
  * Finds a change that was made with an API key that was not active at that time, or by an anonymous caller while the
  * market required API keys.
  */
-export function admissionProblem(feed: readonly FeedChange[]): string | undefined {
+export function findUnauthorizedChange(feed: readonly FeedChange[]): string | undefined {
   const activeKeys = new Set<number>();
   let access = "open";
   for (const change of feed) {
@@ -44,15 +44,19 @@ const isSameAuthor = (a: Author | undefined, b: Author | undefined): boolean =>
  * Returns a string that is equal for all attempts of one request. It includes the buyer, because each buyer has their
  * own idempotency keys; all other callers share one namespace.
  */
-const requestOf = ({ by, idempotencyKey }: Call): string => `${by?.buyer ?? ""}\n${idempotencyKey}`;
+const requestIdentity = ({ by, idempotencyKey }: RecordedCall): string =>
+  `${by?.buyer ?? ""}\n${idempotencyKey}`;
 
 /** Finds an acknowledged change that the feed attributes to somebody who did not make it. */
-export function authorProblem(feed: readonly FeedChange[], calls: readonly Call[]): string | undefined {
+export function findWrongAuthor(
+  feed: readonly FeedChange[],
+  calls: readonly RecordedCall[],
+): string | undefined {
   const byPosition = Map.groupBy(feed, ({ position }): number | undefined => position);
   const placed = feed.filter(({ kind }) => kind === "order-placed");
   const byNumber = Map.groupBy(placed, ({ order }) => order?.number);
   const writes = calls.filter(({ method }) => method !== "GET");
-  const attempts = Map.groupBy(writes, requestOf);
+  const attempts = Map.groupBy(writes, requestIdentity);
   for (const call of writes) {
     if (call.status !== 200) continue;
     const isBatch = call.url === "/orders/batch";
@@ -60,9 +64,9 @@ export function authorProblem(feed: readonly FeedChange[], calls: readonly Call[
       ? call.shown?.flatMap(({ number }) => byNumber.get(number) ?? [])
       : byPosition.get(call.position);
     // A replayed reply or a batch may stem from an earlier attempt, which may have used another API key.
-    const authors = (isBatch || call.isReplayed === true ? attempts.get(requestOf(call)) : undefined) ?? [
-      call,
-    ];
+    const authors = (isBatch || call.isReplayed === true
+      ? attempts.get(requestIdentity(call))
+      : undefined) ?? [call];
     const wrong = changes?.find((change) => !authors.some(({ by }) => isSameAuthor(by, change.by)));
     if (wrong !== undefined)
       return `the feed names the wrong author, ${JSON.stringify(wrong.by)}, at position ${wrong.position}: ${describeCall(call)}`;
@@ -81,7 +85,10 @@ interface AccessChange {
   readonly answered: number;
 }
 
-function accessChanges(feed: readonly FeedChange[], calls: readonly Call[]): readonly AccessChange[] {
+function findAccessChanges(
+  feed: readonly FeedChange[],
+  calls: readonly RecordedCall[],
+): readonly AccessChange[] {
   const attempts = calls.filter(({ url }) => url === "/access");
   return feed.flatMap(({ access, position }) => {
     if (access === undefined) return [];
@@ -96,11 +103,11 @@ function accessChanges(feed: readonly FeedChange[], calls: readonly Call[]): rea
  * Finds an anonymous read that returned data that every access mode in force during the read forbids. Assumes that no
  * anonymous read asks for `consistency=stale`.
  */
-export function anonymousReadProblem(
+export function findForbiddenAnonymousRead(
   feed: readonly FeedChange[],
-  calls: readonly Call[],
+  calls: readonly RecordedCall[],
 ): string | undefined {
-  const changes = accessChanges(feed, calls);
+  const changes = findAccessChanges(feed, calls);
   for (const call of calls) {
     const { by, method, status, start, end } = call;
     if (by !== undefined || method !== "GET" || status !== 200) continue;

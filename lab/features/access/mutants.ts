@@ -5,13 +5,13 @@ export const mutants: MutantTable = {
   "keys-never-outdated": {
     rule: "a front-end that cannot renew its keys stops accepting them",
     file: "api/routes/access/access-copy.ts",
-    from: "nowMs < this.#readMs + keysValidMs && ",
+    from: "nowMs < this.#readSentAtMs + keysValidMs && ",
     to: "",
   },
   "revocation-answered-at-once": {
     rule: "a revocation is answered when every front-end's keys are outdated",
     file: "api/routes/access/api.ts",
-    from: "status }, { delayMs: keysOutdatedMs })",
+    from: "status }, { delayMs: keyCacheExpiryMs })",
     to: "status })",
   },
   "revoked-key-admitted": {
@@ -23,13 +23,13 @@ export const mutants: MutantTable = {
   "stranger-admitted": {
     rule: "the rules refuse a stranger's change in a closed market",
     file: "features/access/feature.ts",
-    from: '!isRequest || accessOf(market).kind === "open"',
+    from: '!isRequest || accessSettingsOf(market).kind === "open"',
     to: "true",
   },
   "cache-skips-the-gate": {
     rule: "a cached reply is only for callers who may read it",
     file: "processes/frontend/reads/cached-replies.ts",
-    from: "gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : allowStaff)",
+    from: "gate.pass(request, peer, isUsable(visible) || gate.isOpen ? allowVisitors : allowStaff)",
     to: "{ actor: undefined, lacks: () => undefined }",
   },
   "waiting-read-not-checked-again": {
@@ -71,8 +71,8 @@ export const mutants: MutantTable = {
   "buyer-releases-for-others": {
     rule: "a buyer releases only their own holds",
     file: "features/access/buyer-rules.ts",
-    from: "currentHold(market, command.hold)?.customer !== buyer) return notFound;\n    const hold = limitsOf",
-    to: "false) return notFound;\n    const hold = limitsOf",
+    from: "currentHold(market, command.hold)?.customer !== buyer) return notFound;\n    const hold = buyerLimitsOf",
+    to: "false) return notFound;\n    const hold = buyerLimitsOf",
   },
   "buyers-share-idempotency-keys": {
     rule: "each buyer has their own idempotency keys",

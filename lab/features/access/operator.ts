@@ -4,15 +4,15 @@
  */
 import { assert } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
-import type { Scene } from "../../sim/market/simulated-feature.ts";
+import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
-import type { Callers, Key } from "./callers.ts";
+import type { ApiKey, Callers } from "./callers.ts";
 import type { FeedChange } from "./model-feed.ts";
 import type { AccessSituation } from "./situations.ts";
 
 const retryMs = 300;
-const switchEveryMs = 4_000;
+const accessSwitchIntervalMs = 4_000;
 /**
  * The probability that the shop switches to its new API key before the old one is revoked. Otherwise the shop keeps
  * using the old key until the revocation, as a thief would.
@@ -22,17 +22,17 @@ const partitionFrontendChance = 0.6;
 
 export class Operator {
   /** The key that the shop's server sends, and signs tokens with. Until the first key is added, it is the operator's token. */
-  shopKey: Key;
+  shopKey: ApiKey;
   /** The port of the front-end that was partitioned last. The operator uses the other front-ends. */
-  #hiddenPort: number | undefined;
-  readonly #own: Key;
+  #isolatedFrontendPort: number | undefined;
+  readonly #operatorToken: ApiKey;
   readonly #clients: Clients;
   readonly #callers: Callers;
-  readonly #scene: Scene<AccessSituation>;
+  readonly #scene: SimulationContext<AccessSituation>;
 
-  constructor(scene: Scene<AccessSituation>, callers: Callers, own: Key) {
+  constructor(scene: SimulationContext<AccessSituation>, callers: Callers, own: ApiKey) {
     this.shopKey = own;
-    this.#own = own;
+    this.#operatorToken = own;
     this.#clients = scene.clients;
     this.#callers = callers;
     this.#scene = scene;
@@ -45,26 +45,26 @@ export class Operator {
   async setLimits(kind: string | undefined): Promise<void> {
     const { schedule } = this.#clients;
     const limits = { unitsPerBuyer: schedule.pick([3, 3, 5]), secondsPerItem: schedule.pick([2, 3, 5]) };
-    await this.#change(jsonRequest("PATCH", "/access", { kind, ...limits }));
+    await this.#sendWrite(jsonRequest("PATCH", "/access", { kind, ...limits }));
   }
 
   /** Periodically picks a new access mode (open, shop or private), and hides or shows the sales figures. */
-  switchAccess(): void {
+  keepSwitchingAccessMode(): void {
     let changes = 0;
     const change = async (): Promise<void> => {
       const kind = this.#clients.schedule.pick(["open", "open", "shop", "private", "private"]);
-      this.#hideFrontend();
-      await this.#change(jsonRequest("PATCH", "/access", { kind, hideSalesFigures: ++changes % 3 !== 0 }));
+      this.#maybeIsolateFrontend();
+      await this.#sendWrite(jsonRequest("PATCH", "/access", { kind, hideSalesFigures: ++changes % 3 !== 0 }));
       this.#scene.reached("the kind of access was changed");
     };
-    this.#clients.repeat(switchEveryMs, () => void change());
+    this.#clients.repeat(accessSwitchIntervalMs, () => void change());
   }
 
   /**
    * Rotates the shop's API key repeatedly, until the clients stop. `onRevoked` is called as soon as a revocation is
    * answered.
    */
-  async rotateKeys(onRevoked: (key: Key) => void): Promise<void> {
+  async rotateKeys(onRevoked: (key: ApiKey) => void): Promise<void> {
     const clients = this.#clients;
     const { schedule } = clients;
     const pauseMsMax = schedule.pick([500, 2_000, 8_000]);
@@ -75,8 +75,8 @@ export class Operator {
       const old = this.shopKey;
       const next = await this.#addKey();
       if (schedule.chance(orderlyRotationChance)) this.shopKey = next;
-      this.#hideFrontend();
-      await this.#change({ method: "DELETE", url: `/keys/${old.by.keyId}` });
+      this.#maybeIsolateFrontend();
+      await this.#sendWrite({ method: "DELETE", url: `/keys/${old.by.keyId}` });
       this.shopKey = next;
       this.#scene.reached("a key was rotated");
       onRevoked(old);
@@ -87,7 +87,7 @@ export class Operator {
     const feed: FeedChange[] = [];
     for (let after = "0"; ; ) {
       const request = { method: "GET", url: `/changes?after=${after}&limit=1000` };
-      const { data, next } = await this.#ask<FeedChange[]>(request, undefined);
+      const { data, next } = await this.#sendUntilAnswered<FeedChange[]>(request, undefined);
       if (data.length === 0) return feed;
       feed.push(...data);
       after = next;
@@ -98,16 +98,16 @@ export class Operator {
    * Sometimes partitions or pauses a random front-end, so that it misses the operator's next change. Clients can still
    * send requests to it.
    */
-  #hideFrontend(): void {
+  #maybeIsolateFrontend(): void {
     const { cluster, nemesis, reached } = this.#scene;
     const { schedule, network, frontends } = cluster;
     if (frontends.length === 1 || !schedule.chance(partitionFrontendChance)) return;
     const port = schedule.pick(cluster.frontendPorts);
-    this.#hiddenPort = port;
+    this.#isolatedFrontendPort = port;
     nemesis.later(0, () => {
       reached("a front-end was out of reach while the access changed");
       const machine = network.machineAt(port);
-      const ms = 1_000 + nemesis.durationMs(1_000, 3_000);
+      const ms = 1_000 + nemesis.drawDurationMs(1_000, 3_000);
       const how = schedule.pick(["cut off", "cut off", "cut off", "restarted and cut off", "paused"]);
       if (how === "paused") return nemesis.pause(machine, ms);
       if (how === "restarted and cut off") nemesis.kill(machine, 0);
@@ -116,24 +116,27 @@ export class Operator {
     });
   }
 
-  async #addKey(): Promise<Key> {
+  async #addKey(): Promise<ApiKey> {
     const name = this.#clients.schedule.pick(["web", "till"]);
     const request = jsonRequest("POST", "/keys", { name, scopes: ["read", "checkout", "stock"] });
-    const { id, secret } = await this.#change<{ id: number; secret: string }>(request);
+    const { id, secret } = await this.#sendWrite<{ id: number; secret: string }>(request);
     return { by: { key: name, keyId: id }, secret };
   }
 
-  async #change<Data>(request: Request): Promise<Data> {
-    return (await this.#ask<Data>(request, this.#clients.newKey())).data;
+  async #sendWrite<Data>(request: Request): Promise<Data> {
+    return (await this.#sendUntilAnswered<Data>(request, this.#clients.newIdempotencyKey())).data;
   }
 
   /** Repeats the request until it is answered. */
-  async #ask<Data>(request: Request, key: string | undefined): Promise<{ data: Data; next: string }> {
+  async #sendUntilAnswered<Data>(
+    request: Request,
+    key: string | undefined,
+  ): Promise<{ data: Data; next: string }> {
     const clients = this.#clients;
     const { schedule, ports } = clients;
-    const sender = this.#callers.sender(() => this.#own);
+    const sender = this.#callers.authenticatedSender(() => this.#operatorToken);
     for (;;) {
-      const port = schedule.pick(ports.filter((each) => each !== this.#hiddenPort));
+      const port = schedule.pick(ports.filter((each) => each !== this.#isolatedFrontendPort));
       const outcome = await clients.send(port, { ...request, sender }, key);
       if (outcome.kind === "reply" && outcome.status < 503) {
         const { status, body } = outcome;

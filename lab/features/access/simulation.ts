@@ -6,18 +6,18 @@ import { seededRandom } from "../../../src/lib/random.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { Buyers } from "./buyers.ts";
 import { Callers } from "./callers.ts";
-import { limitProblem } from "./invariants.ts";
-import { callProblem } from "./model-calls.ts";
-import { admissionProblem, anonymousReadProblem, authorProblem } from "./model-feed.ts";
+import { findBuyerLimitViolation } from "./invariants.ts";
+import { findWronglyAnsweredCall } from "./model-calls.ts";
+import { findForbiddenAnonymousRead, findUnauthorizedChange, findWrongAuthor } from "./model-feed.ts";
 import { Operator } from "./operator.ts";
 import { startStrangers, useExpiringTokens, useRevokedKey } from "./outsiders.ts";
 import { type AccessSituation, situations } from "./situations.ts";
 
-const accessShare = 0.25;
+const shareOfRunsWithKeys = 0.25;
 const accessSalt = 0x67_617465;
-const secret = "the-operators-token";
+const operatorSecret = "the-operators-token";
 
-interface Plan {
+interface AccessPlan {
   /** Whether the market requires keys from the start (`up --access shop`). Otherwise the operator requires them later. */
   readonly startsClosed: boolean;
   readonly switchesAccess: boolean;
@@ -32,53 +32,53 @@ interface Plan {
  * Derives a run's access settings from its seed. Returns `undefined` if the run uses no API keys, and its market stays
  * open to everyone.
  */
-function planOf(seed: number): Plan | undefined {
+function drawAccessPlan(seed: number): AccessPlan | undefined {
   const drawn = seededRandom(seed ^ accessSalt);
-  if (drawn() >= accessShare) return undefined;
+  if (drawn() >= shareOfRunsWithKeys) return undefined;
   return { startsClosed: drawn() < 0.5, switchesAccess: drawn() < 0.5, hasToken: drawn() < 0.5 };
 }
 
-export const hasKeys = (seed: number): boolean => planOf(seed) !== undefined;
+export const seedUsesApiKeys = (seed: number): boolean => drawAccessPlan(seed) !== undefined;
 
 export const simulation: Simulation<AccessSituation> = {
   situations,
   frontendSettings(seed) {
-    const plan = planOf(seed);
+    const plan = drawAccessPlan(seed);
     if (plan === undefined) return {};
     return {
-      ...(plan.hasToken ? { token: secret } : { localToken: secret }),
+      ...(plan.hasToken ? { token: operatorSecret } : { localToken: operatorSecret }),
       ...(plan.startsClosed && { access: "shop", run: 1 }),
     };
   },
   join(scene) {
-    const plan = planOf(scene.seed);
+    const plan = drawAccessPlan(scene.seed);
     if (plan === undefined) return {};
     const { clients } = scene;
     const callers = new Callers(scene);
     const operator = new Operator(scene, callers, {
       by: { key: plan.hasToken ? "BAZAAR_TOKEN" : "local" },
-      secret,
+      secret: operatorSecret,
     });
     const buyers = new Buyers(scene, callers, operator);
-    clients.sender = callers.sender(() => operator.shopKey);
+    clients.sender = callers.authenticatedSender(() => operator.shopKey);
     return {
       start() {
         void operator.setLimits(plan.startsClosed ? undefined : "shop");
-        if (plan.switchesAccess) operator.switchAccess();
+        if (plan.switchesAccess) operator.keepSwitchingAccessMode();
         void operator.rotateKeys((key) => void useRevokedKey(clients, callers, key));
         buyers.start();
         startStrangers(clients, callers);
         useExpiringTokens(clients, callers, () => operator.shopKey);
       },
-      finalProblem: limitProblem,
+      finalProblem: findBuyerLimitViolation,
       async readEverything() {
-        const [feed] = await Promise.all([operator.readFeed(), buyers.queryAll()]);
+        const [feed] = await Promise.all([operator.readFeed(), buyers.queryAllHolds()]);
         const { calls } = callers;
         const problem =
-          callProblem(calls) ??
-          admissionProblem(feed) ??
-          authorProblem(feed, calls) ??
-          anonymousReadProblem(feed, calls);
+          findWronglyAnsweredCall(calls) ??
+          findUnauthorizedChange(feed) ??
+          findWrongAuthor(feed, calls) ??
+          findForbiddenAnonymousRead(feed, calls);
         if (problem !== undefined) clients.schedule.fail(new Error(problem));
       },
     };

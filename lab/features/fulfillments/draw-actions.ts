@@ -7,12 +7,12 @@ import {
   type Action,
   type Adjustment,
   type Basket,
-  badge,
+  badgeLine,
   type LineUnits,
   type OrderAction,
   type ParcelRow,
   type Return,
-  usualGoods,
+  regularItemNames,
 } from "./model-actions.ts";
 import type { Order, Unit } from "./model-order.ts";
 import type { Shop } from "./model-shop.ts";
@@ -37,7 +37,7 @@ const refundTargets = [{}, {}, { of: "goods" }, { of: "shipping" }, { of: "fee" 
  * Only this many of the newest orders are changed, so that several changes hit the same order, concurrently or in
  * sequence.
  */
-const changedOrders = 4;
+const recentOrdersToChange = 4;
 
 /**
  * Draws a set of actions to send concurrently. A round that counts the stock still has purchases, but no shipments,
@@ -45,21 +45,29 @@ const changedOrders = 4;
  */
 export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
   const isCounting = schedule.chance(0.3);
-  const actions: Action[] = isCounting ? drawCounts(schedule, shop) : [];
+  const actions: Action[] = isCounting ? drawStockCounts(schedule, shop) : [];
   // Each customer orders a few times, so that some customers reach their purchase limit.
   const customer = `member-${Math.floor(shop.orders.size / 3) + schedule.between(0, 1)}`;
   actions.push({ kind: schedule.pick(["order", "hold"] as const), basket: drawBasket(schedule, customer) });
   for (const [hold, { basket }] of shop.holds)
     if (schedule.chance(0.6)) actions.push({ kind: "pay", hold, basket });
-  const open = [...shop.orders].filter(([, order]) => order.kept().length > 0).slice(-changedOrders);
+  const open = [...shop.orders]
+    .filter(([, order]) => order.keptUnits().length > 0)
+    .slice(-recentOrdersToChange);
   const kinds = isCounting ? officeActions : [...officeActions, ...warehouseActions];
   for (let i = isCounting ? 1 : schedule.between(3, 7); i > 0 && open.length > 0; i--)
-    actions.push(drawChange(schedule, schedule.pick(kinds), ...schedule.pick(open)));
-  if (!isCounting && open.length > 0) actions.push(...drawBadges(schedule, shop, ...schedule.pick(open)));
-  const refunded = [...shop.orders].filter(([, { till }]) => till.refunds.length > 0).slice(-changedOrders);
+    actions.push(drawOrderChange(schedule, schedule.pick(kinds), ...schedule.pick(open)));
+  if (!isCounting && open.length > 0)
+    actions.push(...drawBadgeActions(schedule, shop, ...schedule.pick(open)));
+  const refunded = [...shop.orders]
+    .filter(([, { till }]) => till.refunds.length > 0)
+    .slice(-recentOrdersToChange);
   if (refunded.length > 0 && schedule.chance(0.5)) {
     const corrected = schedule.pick(refunded);
-    actions.push(drawChange(schedule, "reverse", ...corrected), drawChange(schedule, "refund", ...corrected));
+    actions.push(
+      drawOrderChange(schedule, "reverse", ...corrected),
+      drawOrderChange(schedule, "refund", ...corrected),
+    );
   }
   return actions;
 }
@@ -69,9 +77,9 @@ export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
  * offer, and exchanges ordered units for the offered badge. Some customers try twice, or try to use another customer's
  * offer.
  */
-function drawBadges(schedule: Schedule, shop: Shop, number: number, order: Order): readonly Action[] {
+function drawBadgeActions(schedule: Schedule, shop: Shop, number: number, order: Order): readonly Action[] {
   const { customer } = order.basket;
-  const basket = { customer, lines: [badge] };
+  const basket = { customer, lines: [badgeLine] };
   const own = [...shop.offers].find(([, each]) => each.customer === customer);
   const [offer] = own ?? (schedule.chance(0.3) ? shop.offers.entries().next().value : undefined) ?? [];
   if (offer !== undefined)
@@ -82,8 +90,10 @@ function drawBadges(schedule: Schedule, shop: Shop, number: number, order: Order
       basket,
       offer,
     }));
-  if (shop.shelf.covers([badge])) return [{ kind: "order", basket }];
-  return [[...shop.waiting.values()].includes(customer) ? { kind: "deliver" } : { kind: "wait", customer }];
+  if (shop.shelf.hasEnoughFor([badgeLine])) return [{ kind: "order", basket }];
+  return [
+    [...shop.waitingCustomers.values()].includes(customer) ? { kind: "deliver" } : { kind: "wait", customer },
+  ];
 }
 
 /**
@@ -91,12 +101,16 @@ function drawBadges(schedule: Schedule, shop: Shop, number: number, order: Order
  * refunded orders, which the import would skip.
  */
 export function drawParcelTable(schedule: Schedule, shop: Shop): readonly ParcelRow[] {
-  const repeated = shop.imported.slice(-3).filter(({ number }) => !shop.orders.get(number)?.isCancelled);
+  const repeated = shop.importedParcels
+    .slice(-3)
+    .filter(({ number }) => !shop.orders.get(number)?.isCancelled);
   const possible = [...shop.orders]
-    .slice(-changedOrders)
+    .slice(-recentOrdersToChange)
     .flatMap(([number, order]) =>
       order.balanceMinor > 0
-        ? order.toShip().map(({ line }) => ({ number, line, tracking: `UPS ${shop.imported.length}` }))
+        ? order
+            .unitsToShip()
+            .map(({ line }) => ({ number, line, tracking: `UPS ${shop.importedParcels.length}` }))
         : [],
     )
     .filter((row) => shop.canImport(row));
@@ -104,10 +118,10 @@ export function drawParcelTable(schedule: Schedule, shop: Shop): readonly Parcel
 }
 
 /** Draws stock counts. Each reports the pieces on the shelf, one piece fewer, or the pieces plus a delivery. */
-function drawCounts(schedule: Schedule, { shelf }: Shop): Action[] {
+function drawStockCounts(schedule: Schedule, { shelf }: Shop): Action[] {
   return (["Hoodie-M", "Hoodie-L"] as const).flatMap((name) =>
     locations.map((location): Action => {
-      const delivered = shelf.find(name, location, "free").length < 4 ? schedule.between(2, 9) : 0;
+      const delivered = shelf.findPieces(name, location, "free").length < 4 ? schedule.between(2, 9) : 0;
       const expected = shelf.onHand(name, location);
       const found = expected + schedule.pick([0, -1, delivered, delivered]);
       return { kind: "count", name, location, onHand: Math.max(0, found), expected };
@@ -117,7 +131,7 @@ function drawCounts(schedule: Schedule, { shelf }: Shop): Action[] {
 
 function drawBasket(schedule: Schedule, customer: string): Basket {
   const lines = Array.from({ length: schedule.between(1, 3) }, () => ({
-    name: schedule.pick(usualGoods),
+    name: schedule.pick(regularItemNames),
     quantity: schedule.between(1, 3),
   }));
   const amount = (): number => schedule.between(1, 490);
@@ -146,7 +160,7 @@ function drawBasket(schedule: Schedule, customer: string): Basket {
   };
 }
 
-function drawChange(
+function drawOrderChange(
   schedule: Schedule,
   kind: OrderAction["kind"],
   number: number,
@@ -154,7 +168,7 @@ function drawChange(
 ): OrderAction {
   switch (kind) {
     case "ship": {
-      const open = order.toShip();
+      const open = order.unitsToShip();
       return {
         kind,
         number,
@@ -165,7 +179,7 @@ function drawChange(
     }
     case "undo":
     case "track": {
-      if (order.parcels.length === 0) return drawChange(schedule, "ship", number, order);
+      if (order.parcels.length === 0) return drawOrderChange(schedule, "ship", number, order);
       const id = schedule.between(1, order.parcels.length);
       // Imports have no idempotency key, so a delayed attempt would ship an undone parcel again.
       if (kind === "undo" && !order.parcels[id - 1]?.isImported) return { kind, number, id };
@@ -208,9 +222,11 @@ const drawRefund = (schedule: Schedule, { balanceMinor }: Order): number =>
   Math.max(1, schedule.pick([schedule.between(1, 900), balanceMinor - 300, balanceMinor, balanceMinor + 1]));
 
 function drawReturn(schedule: Schedule, order: Order): Return {
-  const lines = drawUnits(schedule, order.kept()).map((units) => ({
+  const lines = drawUnits(schedule, order.keptUnits()).map((units) => ({
     ...units,
-    ...(schedule.chance(0.7) && { fulfilled: schedule.pick(order.kept(units.line)).parcel !== undefined }),
+    ...(schedule.chance(0.7) && {
+      fulfilled: schedule.pick(order.keptUnits(units.line)).parcel !== undefined,
+    }),
   }));
   const restock = schedule.chance(0.8);
   return {

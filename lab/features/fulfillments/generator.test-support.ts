@@ -2,13 +2,18 @@
 
 import fc from "fast-check";
 import type { fulfillments } from "../../../src/features/orders/fulfillments.ts";
-import { type CommandGenerator, earlyOrder, requestId } from "../generator.test-support.ts";
+import { type CommandGenerator, earlyOrderNumber, requestId } from "../generator.test-support.ts";
 
 export const generator: CommandGenerator<typeof fulfillments> = {
   fulfill: {
     weight: 5,
     arbitrary: fc
-      .tuple(requestId, earlyOrder, fc.boolean(), fc.constantFrom("", "default", "north", "south", "damaged"))
+      .tuple(
+        requestId,
+        earlyOrderNumber,
+        fc.boolean(),
+        fc.constantFrom("", "default", "north", "south", "damaged"),
+      )
       .map(([id, order, isPart, location]) => ({
         kind: "fulfill",
         id,
@@ -20,13 +25,13 @@ export const generator: CommandGenerator<typeof fulfillments> = {
   "change-tracking": {
     weight: 1,
     arbitrary: fc
-      .tuple(requestId, earlyOrder)
+      .tuple(requestId, earlyOrderNumber)
       .map(([id, order]) => ({ kind: "change-tracking", id, order, fulfillment: 1, tracking: "UPS 2" })),
   },
   "cancel-fulfillment": {
     weight: 2,
     arbitrary: fc
-      .tuple(requestId, earlyOrder)
+      .tuple(requestId, earlyOrderNumber)
       .map(([id, order]) => ({ kind: "cancel-fulfillment", id, order, fulfillment: 1 })),
   },
 };

@@ -1,6 +1,6 @@
 /** The items of the simulated mail-order shop, and the types of its actions and of the market's replies. */
 
-interface Good {
+interface ShopItem {
   readonly priceMinor: number;
   /** The initial units, by location. */
   readonly stock?: Readonly<Record<string, number>>;
@@ -8,20 +8,20 @@ interface Good {
    * Set for a bundle: the component item, and how many of its units one bundle contains. A bundle has no stock of its
    * own.
    */
-  readonly uses?: { readonly name: GoodName; readonly units: number };
+  readonly uses?: { readonly name: ShopItemName; readonly units: number };
   /** The item leaves the shelf when it is sold, and is never shipped. */
   readonly isHandedOver?: true;
   /** The limit per customer, which also counts units in bundles. */
   readonly maxPerCustomer?: number;
 }
 
-export const usualGoods = ["Hoodie-M", "Hoodie-L", "Twin-pack", "Voucher"] as const;
+export const regularItemNames = ["Hoodie-M", "Hoodie-L", "Twin-pack", "Voucher"] as const;
 /** An order line for one badge. Badges start sold out, so they are mostly sold through their waiting list. */
-export const badge = { name: "Badge", quantity: 1 } as const;
-export const goodNames = [...usualGoods, badge.name] as const;
-export type GoodName = (typeof goodNames)[number];
+export const badgeLine = { name: "Badge", quantity: 1 } as const;
+export const shopItemNames = [...regularItemNames, badgeLine.name] as const;
+export type ShopItemName = (typeof shopItemNames)[number];
 
-export const goods: Readonly<Record<GoodName, Good>> = {
+export const shopItems: Readonly<Record<ShopItemName, ShopItem>> = {
   "Hoodie-M": { priceMinor: 2_499, stock: { default: 7, annex: 12 }, maxPerCustomer: 8 },
   "Hoodie-L": { priceMinor: 2_701, stock: { default: 2, annex: 8 } },
   "Twin-pack": { priceMinor: 4_333, uses: { name: "Hoodie-M", units: 2 } },
@@ -30,7 +30,7 @@ export const goods: Readonly<Record<GoodName, Good>> = {
 };
 
 export interface Line {
-  readonly name: GoodName;
+  readonly name: ShopItemName;
   readonly quantity: number;
 }
 
@@ -101,30 +101,30 @@ export type Action =
       | { kind: "pay"; hold: string; basket: Basket }
       | { kind: "wait"; customer: string }
       | { kind: "deliver" }
-      | { kind: "count"; name: GoodName; location: string; onHand: number; expected: number }
+      | { kind: "count"; name: ShopItemName; location: string; onHand: number; expected: number }
     >;
 
-interface Sources {
+interface SourceLocations {
   readonly from?: readonly { readonly location: string; readonly quantity: number }[];
 }
 
-export interface ShownLine extends Line, Sources {
-  readonly uses?: readonly Sources[];
+export interface ReplyLine extends Line, SourceLocations {
+  readonly uses?: readonly SourceLocations[];
   readonly unfulfilled?: number;
   readonly fulfilled?: number;
 }
 
-export interface ShownTax {
+export interface ReplyTax {
   readonly label?: string;
   readonly included?: boolean;
   readonly amountMinor: number;
 }
 
-interface ShownRefund {
+interface ReplyRefund {
   readonly refundId: number;
   readonly refundMinor: number;
   readonly breakdown: Readonly<Record<`${"goods" | "discount" | "shipping" | "fee"}Minor`, number>> & {
-    readonly taxes: readonly ShownTax[];
+    readonly taxes: readonly ReplyTax[];
   };
 }
 
@@ -135,15 +135,15 @@ interface ShownRefund {
 export interface ReplyData {
   readonly number: number;
   readonly id: string;
-  readonly lines: readonly ShownLine[];
+  readonly lines: readonly ReplyLine[];
   readonly totalMinor: number;
   readonly grandTotalMinor?: number;
   readonly refundMinor?: number;
   readonly refundedMinor?: number;
-  readonly returns?: readonly ShownRefund[];
-  readonly refunds?: readonly ShownRefund[];
+  readonly returns?: readonly ReplyRefund[];
+  readonly refunds?: readonly ReplyRefund[];
   readonly refundId?: number;
-  readonly refundBreakdown?: ShownRefund["breakdown"];
+  readonly refundBreakdown?: ReplyRefund["breakdown"];
   readonly exchange?: { readonly differenceMinor: number };
   readonly fulfillment?: string;
   readonly fulfillments?: readonly { readonly tracking?: string }[];

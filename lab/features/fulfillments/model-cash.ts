@@ -2,17 +2,17 @@
  * The model's own money calculations, written from the manual and independently of the production code. All amounts are
  * small, so multiplying them loses no precision.
  */
-import { type Adjustment, type Basket, goods, type Line, sum } from "./model-actions.ts";
+import { type Adjustment, type Basket, type Line, shopItems, sum } from "./model-actions.ts";
 
-export const priceOf = ({ name, quantity }: Line): number => goods[name].priceMinor * quantity;
+export const lineListPrice = ({ name, quantity }: Line): number => shopItems[name].priceMinor * quantity;
 
 function sumAdjustments({ adjustments = [] }: Basket, counts: (adjustment: Adjustment) => boolean): number {
   return sum(adjustments.filter((each) => !each.included && counts(each)).map((each) => each.amountMinor));
 }
 
 /** What the shop charges for the basket. */
-export const chargeFor = (basket: Basket): number =>
-  sum(basket.lines.map(priceOf)) + sumAdjustments(basket, () => true);
+export const basketGrandTotal = (basket: Basket): number =>
+  sum(basket.lines.map(lineListPrice)) + sumAdjustments(basket, () => true);
 
 /**
  * Splits `amount` among lines in proportion to `weights`, and returns the share of line `line`. Leftover cents go to
@@ -30,10 +30,10 @@ function proratedShare(amount: number, weights: readonly number[], line: number)
  * What the buyer paid for `units` units of an order line, including discounts and taxes, rounded down. Assumes that no
  * discount makes a line free.
  */
-export function paidFor(basket: Basket, line: number, units: number): number {
+export function amountPaidForUnits(basket: Basket, line: number, units: number): number {
   const of = (kind: Adjustment["kind"], at?: number): number =>
     sumAdjustments(basket, (each) => each.kind === kind && each.line === at && each.of === undefined);
-  const reduced = basket.lines.map((each, i) => priceOf(each) + of("discount", i));
+  const reduced = basket.lines.map((each, i) => lineListPrice(each) + of("discount", i));
   const net = reduced.map((value, i) => value - proratedShare(-of("discount"), reduced, i));
   const gross = (net[line] ?? 0) + proratedShare(of("tax"), net, line) + of("tax", line);
   return Math.floor((gross * units) / (basket.lines[line]?.quantity ?? 1));

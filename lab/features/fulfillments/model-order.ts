@@ -1,7 +1,7 @@
 /** The shop's own record of an order: where each unit is, and how much of the payment the shop still has. */
 import { present } from "../../../src/lib/assert.ts";
-import { type Basket, goods, type LineUnits, type Return, sum } from "./model-actions.ts";
-import { paidFor, priceOf } from "./model-cash.ts";
+import { type Basket, type LineUnits, type Return, shopItems, sum } from "./model-actions.ts";
+import { amountPaidForUnits, lineListPrice } from "./model-cash.ts";
 import type { Piece } from "./model-shelf.ts";
 import { Till } from "./model-till.ts";
 
@@ -35,15 +35,15 @@ export class Order {
     return this.till.balanceMinor;
   }
 
-  ships(line: number): boolean {
-    return !goods[present(this.basket.lines[line], "a line").name].isHandedOver;
+  requiresShipping(line: number): boolean {
+    return !shopItems[present(this.basket.lines[line], "a line").name].isHandedOver;
   }
 
   /**
    * Returns the units that the buyer has not returned, optionally only those of one line, or only the shipped or
    * unshipped ones.
    */
-  kept(line?: number, isShipped?: boolean): readonly Unit[] {
+  keptUnits(line?: number, isShipped?: boolean): readonly Unit[] {
     return this.units.filter(
       (unit) =>
         !unit.isReturned && unit.line === (line ?? unit.line) && isShipped !== (unit.parcel === undefined),
@@ -54,8 +54,9 @@ export class Order {
    * Selects the unshipped units that a shipment of `lines` takes, preferring those at `location`. Without `lines`, it
    * selects all unshipped units. Returns none if a line has too few.
    */
-  toShip(lines?: readonly LineUnits[], location?: string): readonly Unit[] {
-    const open = (line?: number) => this.kept(line, false).filter((unit) => this.ships(unit.line));
+  unitsToShip(lines?: readonly LineUnits[], location?: string): readonly Unit[] {
+    const open = (line?: number) =>
+      this.keptUnits(line, false).filter((unit) => this.requiresShipping(unit.line));
     if (lines === undefined) return open();
     if (lines.some(({ line, quantity }) => quantity > open(line).length)) return [];
     const rank = ({ pieces }: Unit): number => Number(pieces.some((piece) => piece.location !== location));
@@ -70,7 +71,7 @@ export class Order {
    * Selects the last units in the requested states for a return, and computes their share of each line and their
    * refund. Returns `undefined` if the return is impossible or ambiguous.
    */
-  toReturn(
+  planReturn(
     back: Return,
   ):
     | { readonly units: readonly Unit[]; readonly shares: readonly number[]; readonly refundMinor: number }
@@ -78,26 +79,30 @@ export class Order {
     const units: Unit[] = [];
     const shares = this.basket.lines.map(() => 0);
     for (const { line, quantity, fulfilled } of back.lines) {
-      const meant = this.kept(line, fulfilled);
+      const meant = this.keptUnits(line, fulfilled);
       const states = new Set(meant.map(({ parcel }) => parcel === undefined));
       if (meant.length < quantity || states.size > 1) return undefined;
       units.push(...meant.slice(-quantity));
       const before = this.units.filter((unit) => unit.line === line && unit.isReturned).length;
-      shares[line] = paidFor(this.basket, line, before + quantity) - paidFor(this.basket, line, before);
+      shares[line] =
+        amountPaidForUnits(this.basket, line, before + quantity) -
+        amountPaidForUnits(this.basket, line, before);
     }
     const { refundMinor = Math.min(sum(shares), this.balanceMinor) } = back;
     return refundMinor > this.balanceMinor ? undefined : { units, shares, refundMinor };
   }
 
-  get fulfillment(): string | undefined {
+  get fulfillmentStatus(): string | undefined {
     if (this.isCancelled) return undefined;
-    const isOpen = this.toShip().length > 0;
+    const isOpen = this.unitsToShip().length > 0;
     if (this.units.some(({ parcel }) => parcel !== undefined)) return isOpen ? "partial" : "fulfilled";
     return isOpen ? "unfulfilled" : undefined;
   }
 
   /** The list price of the units that the buyer keeps. */
   get revenueMinor(): number {
-    return sum(this.basket.lines.map(({ name }, i) => priceOf({ name, quantity: this.kept(i).length })));
+    return sum(
+      this.basket.lines.map(({ name }, i) => lineListPrice({ name, quantity: this.keptUnits(i).length })),
+    );
   }
 }

@@ -4,15 +4,22 @@
  * pieces that really lie on each shelf are counted separately.
  */
 import { present } from "../../../src/lib/assert.ts";
-import { type GoodName, goodNames, goods, type Line, type ShownLine, sum } from "./model-actions.ts";
+import {
+  type Line,
+  type ReplyLine,
+  type ShopItemName,
+  shopItemNames,
+  shopItems,
+  sum,
+} from "./model-actions.ts";
 
 export interface Piece {
-  readonly name: GoodName;
+  readonly name: ShopItemName;
   location: string;
   state: "free" | "held" | "committed";
 }
 
-export const contentsOf = (name: GoodName) => goods[name].uses ?? { name, units: 1 };
+export const stockUsedPerUnit = (name: ShopItemName) => shopItems[name].uses ?? { name, units: 1 };
 
 export const otherLocation = (location: string): string => (location === "default" ? "annex" : "default");
 
@@ -21,12 +28,12 @@ export class Shelf {
   readonly #onHand = new Map<string, number>();
 
   constructor() {
-    for (const name of goodNames)
-      for (const [location, units] of Object.entries(goods[name].stock ?? {}))
-        this.fill(name, location, units);
+    for (const name of shopItemNames)
+      for (const [location, units] of Object.entries(shopItems[name].stock ?? {}))
+        this.setOnHand(name, location, units);
   }
 
-  find(name: GoodName, location?: string, state?: Piece["state"]): readonly Piece[] {
+  findPieces(name: ShopItemName, location?: string, state?: Piece["state"]): readonly Piece[] {
     return [...this.#pieces].filter(
       (piece) =>
         piece.name === name &&
@@ -35,35 +42,37 @@ export class Shelf {
     );
   }
 
-  onHand(name: GoodName, location?: string): number {
-    return location === undefined ? this.find(name).length : (this.#onHand.get(`${name} ${location}`) ?? 0);
+  onHand(name: ShopItemName, location?: string): number {
+    return location === undefined
+      ? this.findPieces(name).length
+      : (this.#onHand.get(`${name} ${location}`) ?? 0);
   }
 
-  #add(name: GoodName, location: string, units: number): void {
+  #addOnHand(name: ShopItemName, location: string, units: number): void {
     this.#onHand.set(`${name} ${location}`, this.onHand(name, location) + units);
   }
 
   /**
-   * Puts pieces on the shelf at location `shelf`. Here, and in `remove` and `lacking`, `shelf` defaults to the location
+   * Puts pieces on the shelf at location `shelf`. Here, and in `remove` and `findMissingPiece`, `shelf` defaults to the location
    * at which each piece is booked.
    */
   put(pieces: readonly Piece[], shelf?: string): void {
     for (const piece of pieces) {
       this.#pieces.add(piece);
-      this.#add(piece.name, shelf ?? piece.location, 1);
+      this.#addOnHand(piece.name, shelf ?? piece.location, 1);
     }
   }
 
   remove(pieces: readonly Piece[], shelf?: string): void {
     for (const piece of pieces)
-      if (this.#pieces.delete(piece)) this.#add(piece.name, shelf ?? piece.location, -1);
+      if (this.#pieces.delete(piece)) this.#addOnHand(piece.name, shelf ?? piece.location, -1);
   }
 
   /**
    * Returns the first of `pieces` whose item is short on the shelf, or `undefined` if the shelf has enough of every
    * item.
    */
-  lacking(pieces: readonly Piece[], shelf?: string): Piece | undefined {
+  findMissingPiece(pieces: readonly Piece[], shelf?: string): Piece | undefined {
     return pieces.find(
       ({ name, location }) =>
         pieces.filter((each) => each.name === name && (shelf !== undefined || each.location === location))
@@ -76,31 +85,32 @@ export class Shelf {
    * shelf. If a location has more pieces booked than it has on its shelf, free pieces are rebooked to the other
    * location.
    */
-  rebook(): void {
-    for (const name of goodNames)
+  reconcileLocations(): void {
+    for (const name of shopItemNames)
       for (const location of ["default", "annex"]) {
         const overdrawn = Math.max(0, -this.onHand(name, location));
-        this.#add(name, location, overdrawn);
-        this.#add(name, otherLocation(location), -overdrawn);
-        const missing = Math.max(0, this.find(name, location).length - this.onHand(name, location));
-        for (const piece of this.find(name, location, "free").slice(0, missing))
+        this.#addOnHand(name, location, overdrawn);
+        this.#addOnHand(name, otherLocation(location), -overdrawn);
+        const missing = Math.max(0, this.findPieces(name, location).length - this.onHand(name, location));
+        for (const piece of this.findPieces(name, location, "free").slice(0, missing))
           piece.location = otherLocation(location);
       }
   }
 
   /** Adds or removes free pieces until the location has the given total. */
-  fill(name: GoodName, location: string, units: number): void {
+  setOnHand(name: ShopItemName, location: string, units: number): void {
     const missing = units - this.onHand(name, location);
-    if (missing < 0) this.remove(this.find(name, location, "free").slice(missing));
+    if (missing < 0) this.remove(this.findPieces(name, location, "free").slice(missing));
     else this.put(Array.from({ length: missing }, () => ({ name, location, state: "free" })));
   }
 
   /** Whether the free pieces, plus the `returned` pieces, are enough to sell these order lines. */
-  covers(lines: readonly Line[], returned: readonly Piece[] = []): boolean {
-    return [...Map.groupBy(lines, (line) => contentsOf(line.name).name)].every(
+  hasEnoughFor(lines: readonly Line[], returned: readonly Piece[] = []): boolean {
+    return [...Map.groupBy(lines, (line) => stockUsedPerUnit(line.name).name)].every(
       ([name, same]) =>
-        sum(same.map((line) => line.quantity * contentsOf(line.name).units)) <=
-        this.find(name, undefined, "free").length + returned.filter((piece) => piece.name === name).length,
+        sum(same.map((line) => line.quantity * stockUsedPerUnit(line.name).units)) <=
+        this.findPieces(name, undefined, "free").length +
+          returned.filter((piece) => piece.name === name).length,
     );
   }
 
@@ -108,13 +118,13 @@ export class Shelf {
    * Marks free pieces as held for an order line, at the locations that the market's reply names. Returns the pieces,
    * grouped by unit of the line.
    */
-  pick(line: ShownLine): readonly (readonly Piece[])[] {
-    const { name, units } = contentsOf(line.name);
+  holdPieces(line: ReplyLine): readonly (readonly Piece[])[] {
+    const { name, units } = stockUsedPerUnit(line.name);
     const { from = [{ location: "default", quantity: line.quantity * units }] } = line.uses?.[0] ?? line;
     const pieces = from.flatMap(({ location, quantity }) =>
       Array.from({ length: quantity }, () => {
         const piece = present(
-          this.find(name, location, "free")[0],
+          this.findPieces(name, location, "free")[0],
           `a sold ${name} on the shelf at ${location}`,
         );
         piece.state = "held";

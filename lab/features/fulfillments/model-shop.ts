@@ -8,34 +8,34 @@ import { assert, present } from "../../../src/lib/assert.ts";
 import {
   type Action,
   type Basket,
-  badge,
-  type GoodName,
-  goods,
+  badgeLine,
   type OrderAction,
   type ParcelRow,
   type ReplyData,
   type Return,
   type Shipment,
+  type ShopItemName,
+  shopItems,
   sum,
 } from "./model-actions.ts";
-import { chargeFor } from "./model-cash.ts";
+import { basketGrandTotal } from "./model-cash.ts";
 import { Order, type Unit } from "./model-order.ts";
-import { contentsOf, otherLocation, type Piece, Shelf } from "./model-shelf.ts";
+import { otherLocation, type Piece, Shelf, stockUsedPerUnit } from "./model-shelf.ts";
 import { nameOfTax } from "./model-till.ts";
 
 /**
  * A function that updates the model with an action that the market has accepted. `undefined` means that the market must
  * refuse the action.
  */
-type Effect = ((shown: ReplyData) => void) | undefined;
+type ModelUpdate = ((shown: ReplyData) => void) | undefined;
 
-export interface ShownStock {
+export interface ReplyStock {
   readonly name: string;
   readonly quantity: number;
   readonly held?: number;
   readonly committed?: number;
   readonly onHand?: number;
-  readonly locations?: readonly ShownStock[];
+  readonly locations?: readonly ReplyStock[];
 }
 
 export interface ReportTotal {
@@ -55,14 +55,14 @@ interface ImportSummary {
   readonly problems: readonly object[];
 }
 
-function compare(what: string, shown: unknown, actual: unknown): void {
+function assertMatchesModel(what: string, shown: unknown, actual: unknown): void {
   assert(
     isDeepStrictEqual(shown, actual),
     () => `${what}: the market shows ${JSON.stringify(shown)}, the shop has ${JSON.stringify(actual)}`,
   );
 }
 
-const piecesOf = (units: readonly Unit[]): readonly Piece[] => units.flatMap(({ pieces }) => pieces);
+const piecesOfUnits = (units: readonly Unit[]): readonly Piece[] => units.flatMap(({ pieces }) => pieces);
 
 export class Shop {
   readonly shelf = new Shelf();
@@ -73,16 +73,16 @@ export class Shop {
    * The customers on the waiting list for a badge, oldest first. This map and `offers` are keyed by the id of the
    * waiting-list entry.
    */
-  readonly waiting = new Map<string, string>();
+  readonly waitingCustomers = new Map<string, string>();
   readonly offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
-  readonly imported: ParcelRow[] = [];
+  readonly importedParcels: ParcelRow[] = [];
 
   /**
    * Checks the market's answer to an action, and applies it to the model. `answer` is the reply's data, or the reason
    * of a refusal.
    */
-  follow(action: Action, answer: ReplyData | string): void {
-    const effect = "number" in action ? this.#change(action) : this.#effect(action);
+  applyAnswer(action: Action, answer: ReplyData | string): void {
+    const effect = "number" in action ? this.#planOrderAction(action) : this.#planShopAction(action);
     if (typeof answer === "string") {
       // The model does not know the market's maximum quantities, which vary between runs. Other checkers verify that
       // kind of refusal.
@@ -92,13 +92,13 @@ export class Shop {
     }
     assert(effect !== undefined, () => `accepted, though impossible: ${JSON.stringify(action)}`);
     effect(answer);
-    this.shelf.rebook();
+    this.shelf.reconcileLocations();
     this.#makeOffers();
     if (!["hold", "count", "wait", "deliver"].includes(action.kind)) this.checkOrder(answer);
   }
 
   canImport(row: ParcelRow): boolean {
-    return this.#import(row) !== undefined;
+    return this.#planImportRow(row) !== undefined;
   }
 
   /**
@@ -106,13 +106,17 @@ export class Shop {
    * often it is sent. A new row may be reported as unchanged, because an interrupted attempt may have shipped it
    * already.
    */
-  followImport(rows: readonly ParcelRow[], { shipped, unchanged, problems }: ImportSummary): void {
-    const added = rows.filter((row) => !this.imported.includes(row));
-    compare("the imported parcels and their problems", [shipped + unchanged, problems], [rows.length, []]);
+  applyImportSummary(rows: readonly ParcelRow[], { shipped, unchanged, problems }: ImportSummary): void {
+    const added = rows.filter((row) => !this.importedParcels.includes(row));
+    assertMatchesModel(
+      "the imported parcels and their problems",
+      [shipped + unchanged, problems],
+      [rows.length, []],
+    );
     assert(shipped <= added.length, () => `an import shipped a parcel again: ${JSON.stringify(rows)}`);
-    for (const row of added) present(this.#import(row), "a parcel that can leave")();
-    this.imported.push(...added);
-    this.shelf.rebook();
+    for (const row of added) present(this.#planImportRow(row), "a parcel that can leave")();
+    this.importedParcels.push(...added);
+    this.shelf.reconcileLocations();
   }
 
   checkOrder({
@@ -123,53 +127,61 @@ export class Shop {
     ...shown
   }: ReplyData): void {
     const order = present(this.orders.get(number), `order ${number} in the shop`);
-    compare(`the payment of order ${number}`, grandTotalMinor, chargeFor(order.basket));
-    compare(`the cash of order ${number}`, grandTotalMinor - refundedMinor, order.balanceMinor);
-    order.till.check({ ...shown, number, totalMinor });
-    compare(`the metadata of order ${number}`, shown.metadata ?? {}, order.metadata);
-    compare(`the fulfillment of order ${number}`, shown.fulfillment, order.fulfillment);
-    compare(
+    assertMatchesModel(`the payment of order ${number}`, grandTotalMinor, basketGrandTotal(order.basket));
+    assertMatchesModel(`the cash of order ${number}`, grandTotalMinor - refundedMinor, order.balanceMinor);
+    order.till.checkRefunds({ ...shown, number, totalMinor });
+    assertMatchesModel(`the metadata of order ${number}`, shown.metadata ?? {}, order.metadata);
+    assertMatchesModel(`the fulfillment of order ${number}`, shown.fulfillment, order.fulfillmentStatus);
+    assertMatchesModel(
       `the tracking of order ${number}`,
       shown.fulfillments?.map(({ tracking }) => tracking) ?? [],
       order.parcels.map(({ tracking }) => tracking),
     );
-    compare(
+    assertMatchesModel(
       `the unshipped and shipped units of order ${number}`,
       shown.lines.map(({ name, unfulfilled, fulfilled }) => [name, unfulfilled, fulfilled]),
       order.basket.lines.map(({ name }, i) => [
         name,
-        ...[false, true].map((isShipped) => (order.ships(i) ? order.kept(i, isShipped).length : undefined)),
+        ...[false, true].map((isShipped) =>
+          order.requiresShipping(i) ? order.keptUnits(i, isShipped).length : undefined,
+        ),
       ]),
     );
   }
 
-  checkStock(name: GoodName, shown: ShownStock, location?: string): void {
+  checkStock(name: ShopItemName, shown: ReplyStock, location?: string): void {
     const { quantity, held = 0, committed = 0, onHand } = shown;
-    const count = (state?: Piece["state"]): number => this.shelf.find(name, location, state).length;
+    const count = (state?: Piece["state"]): number => this.shelf.findPieces(name, location, state).length;
     const what = `the shelf of ${name} at ${location ?? "all locations"}`;
     const lying = this.shelf.onHand(name, location);
     // The model keeps a piece booked at the location where it was sold, but the API counts it on the shelf where it
     // lies. If those differ, only the free units and the totals can be compared.
     if (location !== undefined && lying !== count())
-      return compare(what, [quantity, quantity + held + committed, onHand], [count("free"), lying, lying]);
-    compare(
+      return assertMatchesModel(
+        what,
+        [quantity, quantity + held + committed, onHand],
+        [count("free"), lying, lying],
+      );
+    assertMatchesModel(
       what,
       { quantity, held, committed, onHand },
       {
         quantity: count("free"),
         held: count("held"),
         committed: count("committed"),
-        onHand: goods[name].isHandedOver ? undefined : lying,
+        onHand: shopItems[name].isHandedOver ? undefined : lying,
       },
     );
     for (const place of shown.locations ?? []) this.checkStock(name, place, place.name);
   }
 
-  checkList(fulfillment: string, shown: readonly ReplyData[]): void {
-    compare(
+  checkOrderList(fulfillment: string, shown: readonly ReplyData[]): void {
+    assertMatchesModel(
       `the ${fulfillment} orders`,
       shown.map(({ number }) => number).sort((a, b) => a - b),
-      [...this.orders].filter(([, order]) => order.fulfillment === fulfillment).map(([number]) => number),
+      [...this.orders]
+        .filter(([, order]) => order.fulfillmentStatus === fulfillment)
+        .map(([number]) => number),
     );
   }
 
@@ -180,25 +192,29 @@ export class Shop {
   checkReport({ netMinor, revenueMinor, taxes }: ReportTotal): void {
     const orders = [...this.orders.values()];
     const ofOthers = revenueMinor - sum(orders.map((order) => order.revenueMinor));
-    compare("the cash balance", netMinor - ofOthers, sum(orders.map(({ balanceMinor }) => balanceMinor)));
+    assertMatchesModel(
+      "the cash balance",
+      netMinor - ofOthers,
+      sum(orders.map(({ balanceMinor }) => balanceMinor)),
+    );
     const kept = Map.groupBy(
       orders.flatMap(({ till }) => till.taxes),
       ({ name }) => name,
     );
     for (const field of ["collectedMinor", "refundedMinor"] as const)
-      compare(
+      assertMatchesModel(
         `${field} of each tax`,
         Object.fromEntries(taxes.map((tax) => [nameOfTax(tax), tax[field]])),
         Object.fromEntries(Array.from(kept, ([name, all]) => [name, sum(all.map((tax) => tax[field]))])),
       );
   }
 
-  #effect(action: Exclude<Action, OrderAction>): Effect {
+  #planShopAction(action: Exclude<Action, OrderAction>): ModelUpdate {
     const { shelf, holds } = this;
     if (action.kind === "count") {
       const { name, location, onHand } = action;
-      const reserved = shelf.onHand(name, location) - shelf.find(name, location, "free").length;
-      return onHand < reserved ? undefined : () => shelf.fill(name, location, onHand);
+      const reserved = shelf.onHand(name, location) - shelf.findPieces(name, location, "free").length;
+      return onHand < reserved ? undefined : () => shelf.setOnHand(name, location, onHand);
     }
     if (action.kind === "pay")
       return ({ number }) => {
@@ -206,39 +222,42 @@ export class Shop {
         holds.delete(action.hold);
       };
     if (action.kind === "deliver")
-      return () => shelf.put([{ name: badge.name, location: "default", state: "free" }]);
+      return () => shelf.put([{ name: badgeLine.name, location: "default", state: "free" }]);
     if (action.kind === "wait")
-      return shelf.covers([badge]) ? undefined : ({ id }) => this.waiting.set(id, action.customer);
-    if (!shelf.covers(action.basket.lines) || !this.#isWithinLimits(action.basket)) return undefined;
-    if (action.kind === "hold") return (shown) => holds.set(shown.id, this.#pick(action.basket, shown));
-    return (shown) => this.#sell(shown.number, this.#pick(action.basket, shown));
+      return shelf.hasEnoughFor([badgeLine])
+        ? undefined
+        : ({ id }) => this.waitingCustomers.set(id, action.customer);
+    if (!shelf.hasEnoughFor(action.basket.lines) || !this.#isWithinLimits(action.basket)) return undefined;
+    if (action.kind === "hold")
+      return (shown) => holds.set(shown.id, this.#reserveOrder(action.basket, shown));
+    return (shown) => this.#sell(shown.number, this.#reserveOrder(action.basket, shown));
   }
 
-  #change(action: OrderAction): Effect {
+  #planOrderAction(action: OrderAction): ModelUpdate {
     const order = present(this.orders.get(action.number), "a changed order");
     if (order.isCancelled && !["edit", "refund", "reverse"].includes(action.kind)) return undefined;
     switch (action.kind) {
       case "ship":
-        return this.#ship(order, action);
+        return this.#planShipment(order, action);
       case "track":
         if (!order.units.some(({ parcel }) => parcel === action.id)) return undefined;
         return () => {
           present(order.parcels[action.id - 1], "a parcel").tracking = action.tracking ?? undefined;
         };
       case "undo":
-        return this.#undo(order.units.filter(({ parcel }) => parcel === action.id));
+        return this.#planUndoShipment(order.units.filter(({ parcel }) => parcel === action.id));
       case "return":
-        return this.#return(order, action.back);
+        return this.#planReturn(order, action.back);
       case "exchange":
-        return this.#exchange(order, action);
+        return this.#planExchange(order, action);
       case "cancel":
-        return this.#cancel(order);
+        return this.#planCancellation(order);
       case "refund":
         if (action.refundMinor > order.balanceMinor) return undefined;
         return () => order.till.refund(action.refundMinor, action.target);
       case "reverse": {
         const refund = order.till.refunds[action.refundId - 1];
-        return refund?.state === "paid" ? () => order.till.reverse(refund) : undefined;
+        return refund?.state === "paid" ? () => order.till.reverseRefund(refund) : undefined;
       }
       case "edit":
         return () => {
@@ -255,111 +274,128 @@ export class Shop {
   #isWithinLimits({ customer, lines }: Basket, returned: readonly Unit[] = []): boolean {
     const owned = [...this.orders.values(), ...this.holds.values()]
       .filter(({ basket }) => basket.customer === customer)
-      .flatMap((order) => piecesOf(order.kept().filter((unit) => !returned.includes(unit))));
-    return [...Map.groupBy(lines, (line) => contentsOf(line.name).name)].every(([name, same]) => {
-      const wanted = sum(same.map((line) => line.quantity * contentsOf(line.name).units));
-      const { maxPerCustomer = Number.POSITIVE_INFINITY } = goods[name];
+      .flatMap((order) => piecesOfUnits(order.keptUnits().filter((unit) => !returned.includes(unit))));
+    return [...Map.groupBy(lines, (line) => stockUsedPerUnit(line.name).name)].every(([name, same]) => {
+      const wanted = sum(same.map((line) => line.quantity * stockUsedPerUnit(line.name).units));
+      const { maxPerCustomer = Number.POSITIVE_INFINITY } = shopItems[name];
       return wanted + owned.filter((piece) => piece.name === name).length <= maxPerCustomer;
     });
   }
 
   #makeOffers(): void {
-    for (const [id, customer] of this.waiting) {
-      const [piece] = this.shelf.find(badge.name, undefined, "free");
+    for (const [id, customer] of this.waitingCustomers) {
+      const [piece] = this.shelf.findPieces(badgeLine.name, undefined, "free");
       if (piece === undefined) return;
       piece.state = "held";
-      this.waiting.delete(id);
+      this.waitingCustomers.delete(id);
       this.offers.set(id, { customer, piece });
     }
   }
 
-  #pick(basket: Basket, { lines }: ReplyData): Order {
-    const units = lines.flatMap((each, line) => this.shelf.pick(each).map((pieces) => ({ line, pieces })));
+  #reserveOrder(basket: Basket, { lines }: ReplyData): Order {
+    const units = lines.flatMap((each, line) =>
+      this.shelf.holdPieces(each).map((pieces) => ({ line, pieces })),
+    );
     return new Order(basket, units);
   }
 
   #sell(number: number, order: Order): void {
     this.orders.set(number, order);
-    for (const piece of piecesOf(order.units)) piece.state = "committed";
-    this.shelf.remove(piecesOf(order.units.filter(({ line }) => !order.ships(line))));
+    for (const piece of piecesOfUnits(order.units)) piece.state = "committed";
+    this.shelf.remove(piecesOfUnits(order.units.filter(({ line }) => !order.requiresShipping(line))));
   }
 
-  #import({ number, tracking, line }: ParcelRow): (() => void) | undefined {
+  #planImportRow({ number, tracking, line }: ParcelRow): (() => void) | undefined {
     const order = present(this.orders.get(number), "a parcel's order");
-    return this.#ship(order, { tracking, lines: [{ line, quantity: 1 }] }, true);
+    return this.#planShipment(order, { tracking, lines: [{ line, quantity: 1 }] }, true);
   }
 
-  #ship(order: Order, shipment: Shipment, isImported = false): (() => void) | undefined {
+  #planShipment(order: Order, shipment: Shipment, isImported = false): (() => void) | undefined {
     const { tracking, lines, location: sender } = shipment;
-    const units = order.toShip(lines, sender);
-    const lacking = this.shelf.lacking(piecesOf(units), sender);
+    const units = order.unitsToShip(lines, sender);
+    const lacking = this.shelf.findMissingPiece(piecesOfUnits(units), sender);
     if (lacking && sender === undefined)
-      return this.#ship(order, { ...shipment, location: otherLocation(lacking.location) }, isImported);
+      return this.#planShipment(
+        order,
+        { ...shipment, location: otherLocation(lacking.location) },
+        isImported,
+      );
     if (lacking || units.length === 0) return undefined;
     return () => {
       const parcel = order.parcels.push({ tracking, isImported });
       for (const unit of units) Object.assign(unit, { parcel, sender });
-      this.shelf.remove(piecesOf(units), sender);
+      this.shelf.remove(piecesOfUnits(units), sender);
     };
   }
 
-  #undo(units: readonly Unit[]): Effect {
+  #planUndoShipment(units: readonly Unit[]): ModelUpdate {
     if (units.length === 0 || units.some(({ isReturned }) => isReturned)) return undefined;
     return () => {
-      this.shelf.put(piecesOf(units), units[0]?.sender);
+      this.shelf.put(piecesOfUnits(units), units[0]?.sender);
       for (const unit of units) Object.assign(unit, { parcel: undefined, sender: undefined });
     };
   }
 
-  #return(order: Order, back: Return): Effect {
-    const plan = order.toReturn(back);
+  #planReturn(order: Order, back: Return): ModelUpdate {
+    const plan = order.planReturn(back);
     if (plan === undefined) return undefined;
     return ({ number, returns }) => {
-      compare(`the refund for a return of order ${number}`, returns?.at(-1)?.refundMinor, plan.refundMinor);
+      assertMatchesModel(
+        `the refund for a return of order ${number}`,
+        returns?.at(-1)?.refundMinor,
+        plan.refundMinor,
+      );
       order.till.refundReturn(plan.refundMinor, plan.shares, "paid");
       this.#takeBack(plan.units, back);
     };
   }
 
-  #exchange(order: Order, { back, basket, offer = "" }: Extract<Action, { kind: "exchange" }>): Effect {
-    const plan = order.toReturn(back);
+  #planExchange(
+    order: Order,
+    { back, basket, offer = "" }: Extract<Action, { kind: "exchange" }>,
+  ): ModelUpdate {
+    const plan = order.planReturn(back);
     if (plan === undefined) return undefined;
     // The new order can take the pieces of a returned line only if they all go back to where they came from.
     const reusable = [...Map.groupBy(plan.units, ({ line }) => line).values()]
-      .map(piecesOf)
+      .map(piecesOfUnits)
       .filter(
         (pieces) => back.restock && pieces.every(({ location }) => location === (back.location ?? location)),
       );
     const offered = this.offers.get(offer);
     const hasPieces = offer
       ? offered?.customer === basket.customer
-      : this.shelf.covers(basket.lines, reusable.flat());
+      : this.shelf.hasEnoughFor(basket.lines, reusable.flat());
     if (!hasPieces || !this.#isWithinLimits(basket, plan.units)) return undefined;
     return (shown) => {
-      const difference = chargeFor(basket) - plan.refundMinor;
-      compare(`the difference to pay for order ${shown.number}`, shown.exchange?.differenceMinor, difference);
+      const difference = basketGrandTotal(basket) - plan.refundMinor;
+      assertMatchesModel(
+        `the difference to pay for order ${shown.number}`,
+        shown.exchange?.differenceMinor,
+        difference,
+      );
       order.till.refundReturn(plan.refundMinor, plan.shares, "credited");
       this.#takeBack(plan.units, back);
       this.offers.delete(offer);
       if (offered) offered.piece.state = "free";
       const metadata = { ...order.metadata, ...basket.metadata };
-      this.#sell(shown.number, this.#pick({ ...basket, metadata }, shown));
+      this.#sell(shown.number, this.#reserveOrder({ ...basket, metadata }, shown));
     };
   }
 
-  #cancel(order: Order): Effect {
-    if (order.kept(undefined, true).length > 0) return undefined;
+  #planCancellation(order: Order): ModelUpdate {
+    if (order.keptUnits(undefined, true).length > 0) return undefined;
     return ({ number, refundMinor }) => {
-      compare(`the refund for cancelling order ${number}`, refundMinor, order.balanceMinor);
+      assertMatchesModel(`the refund for cancelling order ${number}`, refundMinor, order.balanceMinor);
       order.till.refund(order.balanceMinor);
       order.isCancelled = true;
-      this.#takeBack(order.kept(), { restock: true });
+      this.#takeBack(order.keptUnits(), { restock: true });
     };
   }
 
   #takeBack(units: readonly Unit[], { restock, location }: Omit<Return, "lines">): void {
     for (const unit of units) unit.isReturned = true;
-    this.shelf.remove(piecesOf(units));
+    this.shelf.remove(piecesOfUnits(units));
     for (const { pieces, sender } of restock ? units : [])
       this.shelf.put(
         pieces.map((piece) => ({ ...piece, location: location ?? piece.location, state: "free" })),

@@ -38,7 +38,7 @@ const shelfMutants: MutantTable = {
   "returned-parcel-undone": {
     rule: "shipped units come back once",
     file: "features/orders/fulfillments.ts",
-    from: "countUnits(kept) < unitsIn(shipped.lines)",
+    from: "countUnits(kept) < totalQuantity(shipped.lines)",
     to: "false",
   },
   "shipped-order-cancelled": {
@@ -84,13 +84,13 @@ const cashMutants: MutantTable = {
     rule: "an exchange credits what was paid",
     file: "features/orders/exchanges.ts",
     from: "of: request.order, creditMinor",
-    to: "of: request.order, creditMinor: totalOf(returned)",
+    to: "of: request.order, creditMinor: totalPriceOf(returned)",
   },
   "report-adds-discounts": {
     rule: "the report equals the cash balance",
     file: "market/revenue/cash-totals.ts",
-    from: "plus(to[name], amountMinor)",
-    to: "plus(to[name], Math.abs(amountMinor))",
+    from: "addExact(to[name], amountMinor)",
+    to: "addExact(to[name], Math.abs(amountMinor))",
   },
   "included-tax-charged": {
     rule: "a tax that is included in the price adds nothing",
@@ -126,7 +126,7 @@ const cashMutants: MutantTable = {
     rule: "a return refunds the taxes of its own lines",
     file: "market/changes/refund-breakdown.ts",
     from: "[values]",
-    to: "[unlimited(this.#parts)]",
+    to: "[withoutLimits(this.#parts)]",
   },
   "refund-reversed-twice": {
     rule: "a refund is reversed at most once",

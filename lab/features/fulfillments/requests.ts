@@ -2,36 +2,44 @@
 import type { Clients } from "../../sim/market/clients.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
-import { type Action, badge, type ParcelRow } from "./model-actions.ts";
-import { chargeFor } from "./model-cash.ts";
+import { type Action, badgeLine, type ParcelRow } from "./model-actions.ts";
+import { basketGrandTotal } from "./model-cash.ts";
 
 /** The lifetime of holds and waiting-list offers, in seconds. It is far longer than a simulated buyer takes to pay. */
-const expiresIn = 1_800;
+const lifetimeSeconds = 1_800;
 
-export function importOf(rows: readonly ParcelRow[]): Request {
+export function parcelImportRequest(rows: readonly ParcelRow[]): Request {
   const lines = rows.map(({ number, tracking, line }) => `${number},${tracking},${line},1`);
   const body = ["order,tracking,line,quantity", ...lines].join("\n");
   return { method: "POST", url: "/to-ship/import", headers: { "content-type": "text/csv" }, body };
 }
 
-export function requestOf(clients: Clients, action: Action): Request {
+export function requestForAction(clients: Clients, action: Action): Request {
   switch (action.kind) {
     case "order":
       return jsonRequest("POST", "/orders", action.basket);
     case "hold":
-      return jsonRequest("POST", "/holds", { ...action.basket, adjustments: undefined, expiresIn });
+      return jsonRequest("POST", "/holds", {
+        ...action.basket,
+        adjustments: undefined,
+        expiresIn: lifetimeSeconds,
+      });
     case "pay":
       return jsonRequest("POST", `/holds/${action.hold}/confirm`, {
         adjustments: action.basket.adjustments,
-        grandTotalMinor: chargeFor(action.basket),
+        grandTotalMinor: basketGrandTotal(action.basket),
         ...(clients.schedule.chance(0.5) && { ifExpired: "retake", reference: `payment-${action.hold}` }),
       });
     case "wait":
-      return jsonRequest("POST", "/waiting-list", { ...badge, customer: action.customer, expiresIn });
+      return jsonRequest("POST", "/waiting-list", {
+        ...badgeLine,
+        customer: action.customer,
+        expiresIn: lifetimeSeconds,
+      });
     case "deliver":
-      return jsonRequest("PATCH", clients.pathOf(badge.name), { location: "default", delta: 1 });
+      return jsonRequest("PATCH", clients.itemPath(badgeLine.name), { location: "default", delta: 1 });
     case "count":
-      return jsonRequest("PATCH", clients.pathOf(action.name), {
+      return jsonRequest("PATCH", clients.itemPath(action.name), {
         location: action.location,
         onHand: action.onHand,
         expected: action.expected,

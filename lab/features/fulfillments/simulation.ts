@@ -5,22 +5,22 @@
  */
 import { assert } from "../../../src/lib/assert.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
-import { definedStocks, type ItemDefinition } from "../../../src/market/definition/definition.ts";
+import { type ItemDefinition, toStockFields } from "../../../src/market/definition/definition.ts";
 import type { Sender } from "../../sim/market/clients.ts";
-import { positionOf } from "../../sim/market/retried-write.ts";
-import type { Participant, Scene, Simulation } from "../../sim/market/simulated-feature.ts";
+import { replyPosition } from "../../sim/market/retried-write.ts";
+import type { Participant, Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
-import { hasKeys } from "../access/simulation.ts";
+import { seedUsesApiKeys } from "../access/simulation.ts";
 import { hasLinkedItems } from "../items/locations/simulation.ts";
-import { hasDates } from "../items/simulation.ts";
+import { hasSaleDates } from "../items/simulation.ts";
 import { sellsScarceGoods } from "../waiting-room/simulation.ts";
-import { asOperator, operatorToken } from "../waiting-room/storefront.ts";
+import { operatorToken, withOperatorToken } from "../waiting-room/storefront.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
-import { type Action, goodNames, goods, type ReplyData } from "./model-actions.ts";
+import { type Action, type ReplyData, shopItemNames, shopItems } from "./model-actions.ts";
 import { type ReportTotal, Shop } from "./model-shop.ts";
-import { importOf, requestOf } from "./requests.ts";
+import { parcelImportRequest, requestForAction } from "./requests.ts";
 
 /**
  * The situations that simulated runs must reach. Each is keyed by the kind of the accepted action, or the refusal
@@ -45,26 +45,26 @@ const situations: Readonly<Record<string, string>> = {
   "refund-too-large": "a refund would have exceeded the payment",
 };
 
-const offerExchanged = "units were exchanged for an offer";
-const importRepeated = "a parcel was imported again";
+const offerExchangedSituation = "units were exchanged for an offer";
+const importRepeatedSituation = "a parcel was imported again";
 
 /**
  * The share of runs that have a mail-order shop, among the runs without linked items, scarce goods, API keys or sale
  * dates. Runs with sale dates are excluded because their clocks may be off by more than the period that the sales
  * report covers.
  */
-const shippingShare = 0.35;
+const mailOrderRunShare = 0.35;
 const shippingSalt = 0x73_686987;
 
 export const hasMailOrderShop = (seed: number): boolean =>
-  ![hasLinkedItems, hasKeys, hasDates, sellsScarceGoods].some((has) => has(seed)) &&
-  seededRandom(seed ^ shippingSalt)() < shippingShare;
+  ![hasLinkedItems, seedUsesApiKeys, hasSaleDates, sellsScarceGoods].some((has) => has(seed)) &&
+  seededRandom(seed ^ shippingSalt)() < mailOrderRunShare;
 
-const items = goodNames.map((name): ItemDefinition => {
-  const { priceMinor, stock = {}, uses, isHandedOver, maxPerCustomer } = goods[name];
+const items = shopItemNames.map((name): ItemDefinition => {
+  const { priceMinor, stock = {}, uses, isHandedOver, maxPerCustomer } = shopItems[name];
   const limit = maxPerCustomer && ({ maxPerCustomer, coversBundles: true } as const);
   const stocks = Object.entries(stock).map(([location, quantity]) => ({ name: location, quantity }));
-  const item = { name, priceMinor, ...definedStocks(stocks) };
+  const item = { name, priceMinor, ...toStockFields(stocks) };
   if (uses === undefined)
     return isHandedOver ? item : { ...item, terms: { requiresShipping: true, ...limit } };
   return {
@@ -75,15 +75,15 @@ const items = goodNames.map((name): ItemDefinition => {
 });
 
 export const simulation: Simulation = {
-  situations: [...Object.values(situations), offerExchanged, importRepeated],
+  situations: [...Object.values(situations), offerExchangedSituation, importRepeatedSituation],
   items: (seed) => (hasMailOrderShop(seed) ? items : []),
   locations: (seed) => (hasMailOrderShop(seed) ? [{ name: "annex", sells: true }] : []),
   frontendSettings: (seed) => (hasMailOrderShop(seed) ? { localToken: operatorToken } : {}),
-  join: (scene) => (hasMailOrderShop(scene.seed) ? new MailOrder(scene) : {}),
+  join: (scene) => (hasMailOrderShop(scene.seed) ? new MailOrderParticipant(scene) : {}),
 };
 
-const client = 6_000_000;
-const pauseMs = 600;
+const mailOrderClientId = 6_000_000;
+const roundPauseMsMax = 600;
 const retryMs = 300;
 /**
  * The timeout of attempt n is n times this. Early attempts time out quickly because a round waits for its slowest
@@ -94,27 +94,27 @@ const repeatChance = 0.1;
 const importChance = 0.3;
 const yearMs = 365 * 86_400_000;
 
-const isTemporary = ({ status, body }: Reply): boolean =>
+const isRetryableReply = ({ status, body }: Reply): boolean =>
   [429, 503, 504].includes(status) ||
   (status === 409 && JSON.parse(body).error.reason === "import-in-progress");
 
-class MailOrder implements Participant {
-  readonly ownItems = goodNames;
+class MailOrderParticipant implements Participant {
+  readonly ownItems = shopItemNames;
   readonly slowsShoppers = 3;
-  readonly #scene: Scene<string>;
+  readonly #scene: SimulationContext<string>;
   readonly #shop = new Shop();
-  #isOpen = true;
+  #isRunning = true;
 
-  constructor(scene: Scene<string>) {
+  constructor(scene: SimulationContext<string>) {
     this.#scene = scene;
   }
 
   start(): void {
-    void this.#work();
+    void this.#runRounds();
   }
 
   unfinished(): string | undefined {
-    return this.#isOpen ? "the mail-order shop waits for an answer" : undefined;
+    return this.#isRunning ? "the mail-order shop waits for an answer" : undefined;
   }
 
   async readEverything(): Promise<void> {
@@ -124,45 +124,53 @@ class MailOrder implements Participant {
     await Promise.all([
       this.#checkShelf(),
       ...["unfulfilled", "partial", "fulfilled"].map(async (state) =>
-        shop.checkList(state, await this.#readOrders(`/orders?fulfillment=${state}&limit=1000`)),
+        shop.checkOrderList(state, await this.#readOrders(`/orders?fulfillment=${state}&limit=1000`)),
       ),
       ...[...shop.orders.keys()].map(async (number) =>
-        shop.checkOrder(await this.#read(`/orders/${number}`)),
+        shop.checkOrder(await this.#readData(`/orders/${number}`)),
       ),
     ]);
-    shop.checkReport((await this.#read<{ total: ReportTotal }>(report)).total);
+    shop.checkReport((await this.#readData<{ total: ReportTotal }>(report)).total);
   }
 
-  async #work(): Promise<void> {
+  async #runRounds(): Promise<void> {
     const { clients, reached } = this.#scene;
     const { schedule, http } = clients;
     while (!clients.isStopped) {
-      const calls = await Promise.all(drawRound(schedule, this.#shop).map((action) => this.#act(action)));
+      const calls = await Promise.all(
+        drawRound(schedule, this.#shop).map((action) => this.#sendAction(action)),
+      );
       for (const { action, answer } of calls.sort((a, b) => a.position - b.position)) {
-        this.#shop.follow(action, answer);
+        this.#shop.applyAnswer(action, answer);
         const situation = situations[typeof answer === "string" ? answer : action.kind];
         if (situation !== undefined) reached(situation);
-        if ("offer" in action && typeof answer !== "string") reached(offerExchanged);
+        if ("offer" in action && typeof answer !== "string") reached(offerExchangedSituation);
       }
       if (schedule.chance(importChance)) await this.#importParcels();
       await this.#checkShelf();
-      await http.wait(schedule.random() * pauseMs);
+      await http.wait(schedule.random() * roundPauseMsMax);
     }
-    this.#isOpen = false;
+    this.#isRunning = false;
   }
 
-  async #act(action: Action): Promise<{ action: Action; answer: ReplyData | string; position: number }> {
+  async #sendAction(
+    action: Action,
+  ): Promise<{ action: Action; answer: ReplyData | string; position: number }> {
     const { clients } = this.#scene;
-    const [request, key, start] = [requestOf(clients, action), clients.newKey(), clients.http.nowNs];
+    const [request, key, start] = [
+      requestForAction(clients, action),
+      clients.newIdempotencyKey(),
+      clients.http.nowNs,
+    ];
     // Sometimes send the request twice, as if the first answer had been lost.
-    if (clients.schedule.chance(repeatChance)) await this.#ask(request, key);
-    const reply = await this.#ask(request, key);
+    if (clients.schedule.chance(repeatChance)) await this.#sendUntilAnswered(request, key);
+    const reply = await this.#sendUntilAnswered(request, key);
     const { status, body } = reply;
     assert(
       [200, 404, 409].includes(status),
       () => `${JSON.stringify(action)} was answered ${status} ${body}`,
     );
-    const position = positionOf(reply);
+    const position = replyPosition(reply);
     if (status !== 200) return { action, answer: JSON.parse(body).error.reason, position };
     const answer: ReplyData = JSON.parse(body).data;
     // Record these actions in the history of all clients too. Otherwise the history checkers could not explain every
@@ -170,7 +178,7 @@ class MailOrder implements Participant {
     if (["order", "pay", "exchange", "cancel"].includes(action.kind)) {
       const lines = answer.lines.map(({ name: item, quantity }) => ({ item, quantity }));
       const asked = {
-        client,
+        client: mailOrderClientId,
         op: action.kind === "cancel" ? "cancel" : "order",
         side: "buy",
         lines,
@@ -188,22 +196,22 @@ class MailOrder implements Participant {
     const { clients, reached } = this.#scene;
     const rows = drawParcelTable(clients.schedule, this.#shop);
     if (rows.length === 0) return;
-    const { status, body } = await this.#ask(importOf(rows));
+    const { status, body } = await this.#sendUntilAnswered(parcelImportRequest(rows));
     assert(status === 200, () => `${JSON.stringify(rows)} was answered ${status} ${body}`);
-    this.#shop.followImport(rows, JSON.parse(body).data);
-    if (rows.length > 1) reached(importRepeated);
+    this.#shop.applyImportSummary(rows, JSON.parse(body).data);
+    if (rows.length > 1) reached(importRepeatedSituation);
   }
 
   async #checkShelf(): Promise<void> {
     const { clients } = this.#scene;
-    const stocked = goodNames.filter((name) => goods[name].stock !== undefined);
+    const stocked = shopItemNames.filter((name) => shopItems[name].stock !== undefined);
     await Promise.all(
-      stocked.map(async (name) => this.#shop.checkStock(name, await this.#read(clients.pathOf(name)))),
+      stocked.map(async (name) => this.#shop.checkStock(name, await this.#readData(clients.itemPath(name)))),
     );
   }
 
-  async #read<Data>(url: string): Promise<Data> {
-    return (await this.#get<Data>(url)).data;
+  async #readData<Data>(url: string): Promise<Data> {
+    return (await this.#getJson<Data>(url)).data;
   }
 
   /**
@@ -211,24 +219,24 @@ class MailOrder implements Participant {
    * being the last.
    */
   async #readOrders<Order>(url: string, before = ""): Promise<readonly Order[]> {
-    const { data, next } = await this.#get<readonly Order[]>(url + before);
+    const { data, next } = await this.#getJson<readonly Order[]>(url + before);
     return next ? [...data, ...(await this.#readOrders<Order>(url, `&before=${next}`))] : data;
   }
 
-  async #get<Data>(url: string): Promise<{ readonly data: Data; readonly next?: string }> {
-    const { status, body } = await this.#ask({ method: "GET", url });
+  async #getJson<Data>(url: string): Promise<{ readonly data: Data; readonly next?: string }> {
+    const { status, body } = await this.#sendUntilAnswered({ method: "GET", url });
     assert(status === 200, () => `GET ${url}: ${status} ${body}`);
     return JSON.parse(body);
   }
 
-  async #ask(request: Request, key?: string): Promise<Reply> {
+  async #sendUntilAnswered(request: Request, key?: string): Promise<Reply> {
     const { clients } = this.#scene;
     const { schedule, ports, http } = clients;
     for (let attempt = 1; ; attempt++) {
       const sender: Sender = (port, keyed, timeoutMs) =>
-        http.request(port, asOperator(keyed), Math.min(timeoutMs, attempt * timeoutStepMs));
+        http.request(port, withOperatorToken(keyed), Math.min(timeoutMs, attempt * timeoutStepMs));
       const outcome = await clients.send(schedule.pick(ports), { ...request, sender }, key);
-      if (outcome.kind === "reply" && !isTemporary(outcome)) return outcome;
+      if (outcome.kind === "reply" && !isRetryableReply(outcome)) return outcome;
       await clients.waitToRetry(schedule.random() * retryMs);
     }
   }

@@ -8,9 +8,16 @@ import type { Clients } from "../../sim/market/clients.ts";
 import { drawOrderRequest } from "../../sim/market/order-requests.ts";
 import { readItem } from "../../sim/market/reads.ts";
 import { writeUntilAnswered } from "../../sim/market/retried-write.ts";
-import type { Scene } from "../../sim/market/simulated-feature.ts";
+import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import type { Write } from "../../sim/market/writes.ts";
-import { confirmation, extension, type HeldUnits, hold, queryHold, release } from "./requests.ts";
+import {
+  confirmHoldWrite,
+  extendHoldWrite,
+  type HeldUnits,
+  holdWrite,
+  queryHold,
+  releaseHoldWrite,
+} from "./requests.ts";
 
 export const situations = [
   "units were held",
@@ -32,45 +39,45 @@ const referenceChance = 0.2;
 /**
  * The ids of clients that place holds start here, so that they do not collide with the ids of other simulated clients.
  */
-const firstClient = 2_000_000;
+const firstHoldClientId = 2_000_000;
 
 export class HoldClients {
   readonly #clients: Clients;
-  readonly #reached: (situation: HoldSituation) => void;
-  readonly #held: HeldUnits[] = [];
-  #lastClient = firstClient;
-  #lastKey = 0;
+  readonly #reportSituation: (situation: HoldSituation) => void;
+  readonly #createdHolds: HeldUnits[] = [];
+  #lastClientId = firstHoldClientId;
+  #lastKeyNumber = 0;
 
-  constructor({ clients, reached }: Scene<HoldSituation>) {
+  constructor({ clients, reached }: SimulationContext<HoldSituation>) {
     this.#clients = clients;
-    this.#reached = reached;
+    this.#reportSituation = reached;
   }
 
   /** Starts a new client about every `everyMs` milliseconds. */
   start(everyMs: number): void {
     this.#clients.repeat(everyMs, () => {
-      if (!this.#clients.isBusy) void this.#shop(++this.#lastClient);
+      if (!this.#clients.isBusy) void this.#holdAndFollowUp(++this.#lastClientId);
     });
   }
 
   /** Queries the final state of every hold, and retries until each query is answered. */
-  async queryAll(): Promise<void> {
+  async queryAllHolds(): Promise<void> {
     const { http } = this.#clients;
     await Promise.all(
-      this.#held.map(async (held) => {
-        while ((await this.#query(this.#lastClient, held)) === undefined) await http.wait(100);
+      this.#createdHolds.map(async (held) => {
+        while ((await this.#query(this.#lastClientId, held)) === undefined) await http.wait(100);
       }),
     );
   }
 
-  async #shop(client: number): Promise<void> {
+  async #holdAndFollowUp(client: number): Promise<void> {
     const { schedule, http, items } = this.#clients;
     const expiresIn = schedule.pick(holdDurations);
     const order = { ...drawOrderRequest(schedule, items), side: "buy" } as const;
-    const made = await this.#write(client, hold(order, expiresIn));
+    const made = await this.#write(client, holdWrite(order, expiresIn));
     if (made?.status !== 200 || made.hold === undefined) return;
     const held: HeldUnits = { hold: made.hold, lines: order.lines, reference: order.reference };
-    this.#held.push(held);
+    this.#createdHolds.push(held);
     const plan = schedule.pick([
       "confirm",
       "confirm",
@@ -85,15 +92,15 @@ export class HoldClients {
     // The market counts whole seconds, so a hold may last up to a second longer.
     const lateMs = expiresIn * 1_000 * (0.6 + 0.4 * schedule.random()) + schedule.pick([0, 500, 1_500]);
     await http.wait(isLate ? lateMs : 1_500 * schedule.random());
-    if (plan === "watch") return this.#watch(client, held, expiresIn);
+    if (plan === "watch") return this.#watchExpiry(client, held, expiresIn);
     if (schedule.chance(queryChance)) void this.#query(client, held);
     if (plan === "extend") {
       const seconds = schedule.pick(holdDurations);
-      await this.#write(client, extension(held, seconds));
+      await this.#write(client, extendHoldWrite(held, seconds));
       await http.wait(Math.min(5, seconds) * 1_000 * (0.5 + 0.4 * schedule.random()));
     }
-    if (plan === "release") await this.#write(client, release(held));
-    else if (plan === "race") await this.#race(client, held);
+    if (plan === "release") await this.#write(client, releaseHoldWrite(held));
+    else if (plan === "race") await this.#raceToEndHold(client, held);
     else await this.#confirm(client, held);
     if (schedule.chance(queryChance)) await this.#query(client, held);
     this.#readItems(client, held);
@@ -101,7 +108,7 @@ export class HoldClients {
 
   async #query(client: number, held: HeldUnits): Promise<HoldState | undefined> {
     const state = await queryHold(this.#clients, client, held);
-    if (state === "expired") this.#reached("a hold was shown as expired");
+    if (state === "expired") this.#reportSituation("a hold was shown as expired");
     return state;
   }
 
@@ -116,13 +123,13 @@ export class HoldClients {
    * Lets the hold expire while reading its items, which keeps them cached. After the expiry, every front-end must show
    * the units as returned.
    */
-  async #watch(client: number, held: HeldUnits, expiresIn: number): Promise<void> {
+  async #watchExpiry(client: number, held: HeldUnits, expiresIn: number): Promise<void> {
     const { http } = this.#clients;
     if (expiresIn > watchedSecondsMax) return;
     await http.wait(expiresIn * 900);
     let state: HoldState | undefined = "active";
     while (!this.#clients.isStopped && (state === "active" || state === undefined)) {
-      await this.#carryNews(client, held);
+      await this.#probeCachesOnChange(client, held);
       state = await this.#query(client, held);
     }
     this.#readItems(client, held);
@@ -132,7 +139,7 @@ export class HoldClients {
    * Polls one of the hold's items at one front-end every few milliseconds. When the item changes, reads it at all other
    * front-ends at once: none may still show the old state.
    */
-  async #carryNews(client: number, { lines }: HeldUnits): Promise<void> {
+  async #probeCachesOnChange(client: number, { lines }: HeldUnits): Promise<void> {
     const { schedule, http, ports } = this.#clients;
     const from = schedule.pick(ports);
     const item = schedule.pick(lines).item;
@@ -148,40 +155,42 @@ export class HoldClients {
 
   #confirm(client: number, held: HeldUnits): Promise<Operation | undefined> {
     const { schedule } = this.#clients;
-    return this.#write(client, confirmation(held, schedule.chance(referenceChance) ? "paid" : undefined));
+    return this.#write(client, confirmHoldWrite(held, schedule.chance(referenceChance) ? "paid" : undefined));
   }
 
   /**
    * Sends a confirmation concurrently with a release or a second confirmation of the same hold. At most one may
    * succeed.
    */
-  async #race(client: number, held: HeldUnits): Promise<void> {
+  async #raceToEndHold(client: number, held: HeldUnits): Promise<void> {
     const { schedule } = this.#clients;
-    const other = schedule.chance(0.5) ? this.#write(client, release(held)) : this.#confirm(client, held);
+    const other = schedule.chance(0.5)
+      ? this.#write(client, releaseHoldWrite(held))
+      : this.#confirm(client, held);
     const answers = await Promise.all([this.#confirm(client, held), other]);
     if (answers.filter((answer) => answer?.status === 200).length === 1)
-      this.#reached("two requests wanted to end the same hold");
+      this.#reportSituation("two requests wanted to end the same hold");
   }
 
   async #write(client: number, write: Write): Promise<Operation | undefined> {
     const { schedule, ports } = this.#clients;
     if (this.#clients.isStopped) return undefined;
-    const key = `hold-key-${++this.#lastKey}`;
+    const key = `hold-key-${++this.#lastKeyNumber}`;
     const answer = await writeUntilAnswered(this.#clients, { client, write, key }, schedule.pick(ports));
-    const situation = answer && situationOf(answer);
-    if (situation !== undefined) this.#reached(situation);
+    const situation = answer && situationReachedBy(answer);
+    if (situation !== undefined) this.#reportSituation(situation);
     return answer;
   }
 }
 
-const successes: Partial<Record<Operation["op"], HoldSituation>> = {
+const situationsBySuccessfulOp: Partial<Record<Operation["op"], HoldSituation>> = {
   hold: "units were held",
   "extend-hold": "a hold was extended",
   "confirm-hold": "a hold was confirmed",
   "release-hold": "a hold was released",
 };
 
-function situationOf({ op, status, reason }: Operation): HoldSituation | undefined {
-  if (status === 200) return successes[op];
+function situationReachedBy({ op, status, reason }: Operation): HoldSituation | undefined {
+  if (status === 200) return situationsBySuccessfulOp[op];
   return reason === "hold-expired" ? "a request came after its hold had expired" : undefined;
 }

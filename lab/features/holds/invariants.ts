@@ -5,36 +5,36 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { JournalChange } from "../../../src/app/schema.ts";
-import { holdIn } from "../../../src/features/holds/replies.ts";
+import { holdInChange } from "../../../src/features/holds/replies.ts";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { holdsTable } from "../../../src/features/holds/tables.ts";
 import type { OrderRow } from "../../../src/market/tables/rows.ts";
 import { itemsTable } from "../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
-import { placesOf, Tally, takenBy } from "../../sim/market/stock-rows.ts";
+import { countersByLocation, StockTally, stockTakenByLine } from "../../sim/market/stock-rows.ts";
 
 /**
  * Checks that held units match the active holds for each item and location, and that no hold outlives its expiry.
  * Returns the problem, if any.
  */
-export function holdProblem(rows: ReplicaRows): string | undefined {
+export function findHeldUnitsViolation(rows: ReplicaRows): string | undefined {
   const { counters } = rows;
-  const held = new Tally();
+  const held = new StockTally();
   for (const { position, expires, end, lines } of rows.of(holdsTable)) {
     if (end !== undefined) continue;
     if (expires <= (counters?.ticks ?? 0))
       return `the hold of position ${position} was to expire at tick ${expires}, and still has its units at ${counters?.ticks}`;
-    held.add(lines.flatMap((line) => takenBy(line)));
+    held.add(lines.flatMap((line) => stockTakenByLine(line)));
   }
-  for (const { id, location, name, held: told } of [...rows.of(itemsTable)].flatMap(placesOf)) {
-    const units = held.at(id, location);
+  for (const { id, location, name, held: told } of [...rows.of(itemsTable)].flatMap(countersByLocation)) {
+    const units = held.unitsAt(id, location);
     if (told !== units) return `${name} has ${told} held units, and its active holds have ${units}`;
   }
   return undefined;
 }
 
 /** Checks that the journal has each change once, and explains the current state of each hold. Returns the problem, if any. */
-export function journalProblem(rows: ReplicaRows): string | undefined {
+export function findHoldJournalViolation(rows: ReplicaRows): string | undefined {
   const { orders, journal } = rows;
   const holds = new Map(Array.from(rows.of(holdsTable), (hold) => [hold.position, hold]));
   const changes = journal.flatMap(({ entries }) => entries.filter((entry) => "hold" in entry));
@@ -43,10 +43,10 @@ export function journalProblem(rows: ReplicaRows): string | undefined {
     if (!histories.has(position)) return `the journal lacks the hold of position ${position}`;
   const confirmed = new Set<number>();
   for (const [position, history] of histories) {
-    const problem = historyProblem(history, orders, confirmed);
+    const problem = findHoldLifecycleViolation(history, orders, confirmed);
     if (problem !== undefined) return `the hold of position ${position} ${problem}`;
     const now = holds.get(position);
-    const last = history.map(holdIn).at(-1);
+    const last = history.map(holdInChange).at(-1);
     if (now !== undefined && !isDeepStrictEqual(journaledFields(now), last && journaledFields(last)))
       return `the hold of position ${position} is ${JSON.stringify(now)}, not as the journal says: ${JSON.stringify(history.at(-1))}`;
   }
@@ -62,7 +62,7 @@ function journaledFields(hold: HoldRow): object {
   return hold.end === undefined ? { ...hold, marks: { ...hold.marks, sales: undefined } } : hold;
 }
 
-function historyProblem(
+function findHoldLifecycleViolation(
   history: readonly Extract<JournalChange, { hold: HoldRow }>[],
   orders: readonly OrderRow[],
   confirmed: Set<number>,

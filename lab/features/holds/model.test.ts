@@ -9,22 +9,26 @@ import { integerBetween, seededRandom } from "../../../src/lib/random.ts";
 import { checkByPosition } from "../../check/by-position.ts";
 import type { Operation } from "../../check/history.ts";
 import { checkLinearizable } from "../../check/linearizable.ts";
-import { minimize } from "../../check/minimize.ts";
-import { firstSeed, generate, type Plan } from "../../check/random-history.test-support.ts";
-import type { Rule } from "../../check/verdict.ts";
+import { minimizeHistory } from "../../check/minimize.ts";
+import {
+  firstSeed,
+  generateRandomHistory,
+  type RandomHistoryPlan,
+} from "../../check/random-history.test-support.ts";
+import type { CheckerRule } from "../../check/verdict.ts";
 
-const plans: readonly (Plan & { readonly what: string })[] = [
+const historyPlans: readonly (RandomHistoryPlan & { readonly what: string })[] = [
   { what: "known", operations: 150, unknown: 0, unrecorded: 0, holds: true },
   { what: "of unknown outcome", operations: 150, unknown: 0.1, unrecorded: 0, holds: true },
   { what: "many at once", operations: 100, unknown: 0.05, unrecorded: 0, spread: 1_500, holds: true },
   { what: "recorded in part", operations: 150, unknown: 0.1, unrecorded: 0.4, holds: true },
 ];
 
-for (const plan of plans) {
+for (const plan of historyPlans) {
   test(`the position checker and the linearizability checker accept random legal histories with holds (operations ${plan.what})`, () => {
     const from = firstSeed();
     for (let seed = from; seed < from + byDepth(5, 15, 300); seed++) {
-      const history = generate(seededRandom(seed), plan);
+      const history = generateRandomHistory(seededRandom(seed), plan);
       const positions = checkByPosition(history);
       assert.equal(positions.kind, "ok", `seed ${seed}: ${JSON.stringify(positions, null, 1)}`);
       const search = checkLinearizable(history);
@@ -35,28 +39,35 @@ for (const plan of plans) {
 
 test("the history checkers accept an order query that shows a hold's price, although the hold's confirmation is missing from the history", () => {
   const plan = { operations: 150, unknown: 0.1, unrecorded: 0.4, holds: true };
-  const history = generate(seededRandom(22963548275), plan);
+  const history = generateRandomHistory(seededRandom(22963548275), plan);
   assert.equal(checkByPosition(history).kind, "ok");
   assert.equal(checkLinearizable(history).kind, "ok");
 });
 
-const isTold = ({ op, status }: Operation): boolean => op === "confirm-hold" && status === 200;
+const isSuccessfulConfirmation = ({ op, status }: Operation): boolean =>
+  op === "confirm-hold" && status === 200;
 
 /**
  * Ways to falsify one answer, each with the rule that it breaks. A function returns `undefined` if it does not apply to
  * the answer.
  */
 const falsifications: Readonly<
-  Record<string, { readonly rule: Rule; readonly change: (one: Operation) => Partial<Operation> | undefined }>
+  Record<
+    string,
+    { readonly rule: CheckerRule; readonly change: (one: Operation) => Partial<Operation> | undefined }
+  >
 > = {
   "another price than that of the hold": {
     rule: "hold-mismatch",
-    change: (one) => (isTold(one) && one.value !== undefined ? { value: { priceMinor: 999 } } : undefined),
+    change: (one) =>
+      isSuccessfulConfirmation(one) && one.value !== undefined ? { value: { priceMinor: 999 } } : undefined,
   },
   "another quantity than that of the hold": {
     rule: "hold-mismatch",
     change: (one) =>
-      isTold(one) && one.lines === undefined ? { quantity: Number(one.quantity) + 1 } : undefined,
+      isSuccessfulConfirmation(one) && one.lines === undefined
+        ? { quantity: Number(one.quantity) + 1 }
+        : undefined,
   },
   "an order of a hold that has ended": {
     rule: "hold-ended-twice",
@@ -73,7 +84,7 @@ for (const [what, { rule, change }] of Object.entries(falsifications)) {
     const seeds = 40;
     for (let seed = 0; seed < seeds; seed++) {
       const random = seededRandom(seed);
-      const { header, operations: all } = generate(random, {
+      const { header, operations: all } = generateRandomHistory(random, {
         operations: 100,
         unknown: 0,
         unrecorded: 0,
@@ -104,7 +115,7 @@ test("the history checkers usually reject a history with holds in which one read
   let [told, noticed, searched] = [0, 0, 0];
   for (let seed = 0; seed < 60; seed++) {
     const random = seededRandom(seed);
-    const { header, operations: all } = generate(random, {
+    const { header, operations: all } = generateRandomHistory(random, {
       operations: 120,
       unknown: 0,
       unrecorded: 0,
@@ -129,8 +140,13 @@ test("minimizing a legal history with holds never makes it illegal", () => {
   for (const unrecorded of [0, 0.3]) {
     for (let seed = 0; seed < 6; seed++) {
       const random = seededRandom(seed);
-      const recording = generate(random, { operations: 50, unknown: 0.05, unrecorded, holds: true });
-      minimize(recording, (candidate) => {
+      const recording = generateRandomHistory(random, {
+        operations: 50,
+        unknown: 0.05,
+        unrecorded,
+        holds: true,
+      });
+      minimizeHistory(recording, (candidate) => {
         const positions = checkByPosition(candidate);
         // The minimizer removes orders, which leaves gaps in the order numbers. So "number-gap" is the one violation
         // allowed here.

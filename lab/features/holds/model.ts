@@ -7,15 +7,15 @@
  * while there is a leader.
  */
 import type { FeatureModel } from "../../check/feature-model.ts";
-import { endOf, type HoldState, type Operation, placesOrder, positionOf } from "../../check/history.ts";
-import { type Contradiction, differentFact, type Write } from "../../check/requests.ts";
-import type { Rule } from "../../check/verdict.ts";
+import { endTimeOf, type HoldState, type Operation, placesOrder, positionOf } from "../../check/history.ts";
+import { type Contradiction, findDifferingField, type MergedWrite } from "../../check/requests.ts";
+import type { CheckerRule } from "../../check/verdict.ts";
 
 /**
  * The shortest real time, in nanoseconds, that one second on the market's clock can take. Clock rates may differ by up
  * to 10 %.
  */
-export const secondNs = 900_000_000;
+export const shortestSecondNs = 900_000_000;
 /**
  * The market returns the units of an expired hold at once, unless more than this many lines expire together. If a
  * history has that many held lines, a reported expiry says nothing about the stock.
@@ -24,7 +24,7 @@ const linesReturnedAtOnceMax = 2_000;
 
 type FinalState = Exclude<HoldState, "active">;
 
-const finalStates: ReadonlyMap<unknown, FinalState> = new Map([
+const finalStatesByReason: ReadonlyMap<unknown, FinalState> = new Map([
   ["hold-confirmed", "confirmed"],
   ["hold-released", "released"],
   ["hold-expired", "expired"],
@@ -34,51 +34,54 @@ const finalStates: ReadonlyMap<unknown, FinalState> = new Map([
  * Returns the hold's final state (confirmed, released or expired) according to this operation's answer, or `undefined`
  * if the answer shows none.
  */
-function finalStateOf({ op, status, state, reason }: Operation): FinalState | undefined {
-  if (status !== 200) return finalStates.get(reason);
+function reportedFinalState({ op, status, state, reason }: Operation): FinalState | undefined {
+  if (status !== 200) return finalStatesByReason.get(reason);
   if (op === "confirm-hold") return "confirmed";
   if (op === "release-hold") return "released";
   return state === "active" ? undefined : state;
 }
 
 export const model: FeatureModel = ({ operations }, { writes }) => {
-  const holds = new Map<string, Hold>();
-  const holdOf = ({ hold: id }: Operation): Hold | undefined => {
+  const holds = new Map<string, HoldHistory>();
+  const holdOf = ({ hold: id }: Operation): HoldHistory | undefined => {
     if (id === undefined) return undefined;
-    const hold = holds.get(id) ?? new Hold(id);
+    const hold = holds.get(id) ?? new HoldHistory(id);
     holds.set(id, hold);
     return hold;
   };
   for (const write of writes) if (write.outcome === "done") holdOf(write.operation)?.addWrite(write);
   for (const operation of operations) holdOf(operation)?.addAnswer(operation);
   const all = [...holds.values()];
-  const lines = all.reduce((sum, { made }) => sum + (made === undefined ? 0 : linesOf(made.operation)), 0);
+  const lines = all.reduce(
+    (sum, { creatingWrite: made }) => sum + (made === undefined ? 0 : lineCount(made.operation)),
+    0,
+  );
   return {
-    unrequested: all.flatMap((hold) => hold.expiry(lines <= linesReturnedAtOnceMax) ?? []),
-    contradictions: all.flatMap((hold) => hold.contradictions()),
+    unrequested: all.flatMap((hold) => hold.expiryWrite(lines <= linesReturnedAtOnceMax) ?? []),
+    contradictions: all.flatMap((hold) => hold.findContradictions()),
   };
 };
 
-const linesOf = ({ lines }: Operation): number => lines?.length ?? 1;
+const lineCount = ({ lines }: Operation): number => lines?.length ?? 1;
 
 /** Collects all writes and answers in a history that concern one hold, and checks them for contradictions. */
-class Hold {
+class HoldHistory {
   readonly id: string;
-  made: Write | undefined;
-  readonly #extensions: Write[] = [];
+  creatingWrite: MergedWrite | undefined;
+  readonly #extensions: MergedWrite[] = [];
   /** Confirmations and releases that took effect; more than one is a contradiction. */
-  readonly #ends: Write[] = [];
+  readonly #endingWrites: MergedWrite[] = [];
   readonly #answers: Operation[] = [];
 
   constructor(id: string) {
     this.id = id;
   }
 
-  addWrite(write: Write): void {
+  addWrite(write: MergedWrite): void {
     const { op } = write.operation;
-    if (op === "hold") this.made ??= write;
+    if (op === "hold") this.creatingWrite ??= write;
     else if (op === "extend-hold") this.#extensions.push(write);
-    else this.#ends.push(write);
+    else this.#endingWrites.push(write);
   }
 
   addAnswer(operation: Operation): void {
@@ -89,13 +92,13 @@ class Hold {
    * The latest time until which the market promised to keep this hold, and the operation whose answer made that
    * promise.
    */
-  get #promise(): { readonly until: number; readonly by: Operation | undefined } {
+  get #promisedLifetime(): { readonly until: number; readonly by: Operation | undefined } {
     let [until, by]: [number, Operation | undefined] = [Number.NEGATIVE_INFINITY, undefined];
     const consider = (from: number, operation: Operation): void => {
-      const to = from + (operation.expiresIn ?? 0) * secondNs;
+      const to = from + (operation.expiresIn ?? 0) * shortestSecondNs;
       if (to > until) [until, by] = [to, operation];
     };
-    for (const { start, operation } of [this.made ?? [], ...this.#extensions].flat())
+    for (const { start, operation } of [this.creatingWrite ?? [], ...this.#extensions].flat())
       consider(start, operation);
     for (const operation of this.#answers)
       if (operation.state === "active") consider(operation.start, operation);
@@ -103,23 +106,23 @@ class Hold {
   }
 
   /** The answers that say how the hold ended, the earliest first. */
-  get #endings(): Operation[] {
-    const told = this.#answers.filter((operation) => finalStateOf(operation) !== undefined);
-    return told.sort((a, b) => endOf(a) - endOf(b));
+  get #answersReportingEnd(): Operation[] {
+    const told = this.#answers.filter((operation) => reportedFinalState(operation) !== undefined);
+    return told.sort((a, b) => endTimeOf(a) - endTimeOf(b));
   }
 
   /**
    * Returns a synthetic write for the hold's expiry, or `undefined` if the hold cannot have expired. `isAtOnce` says
    * whether the market returns the units to the stock in the same step as the hold expires.
    */
-  expiry(isAtOnce: boolean): Write | undefined {
-    const { made, id } = this;
-    const told = this.#endings;
-    if (made === undefined || told.some((operation) => finalStateOf(operation) !== "expired"))
+  expiryWrite(isAtOnce: boolean): MergedWrite | undefined {
+    const { creatingWrite: made, id } = this;
+    const told = this.#answersReportingEnd;
+    if (made === undefined || told.some((operation) => reportedFinalState(operation) !== "expired"))
       return undefined;
     const [first] = isAtOnce ? told : [];
-    const end = first === undefined ? null : endOf(first);
-    const start = Math.min(this.#promise.until, end ?? Number.POSITIVE_INFINITY);
+    const end = first === undefined ? null : endTimeOf(first);
+    const start = Math.min(this.#promisedLifetime.until, end ?? Number.POSITIVE_INFINITY);
     const positions = isAtOnce ? told.map(positionOf).filter((position) => position >= 0) : [];
     const { client, item, quantity, lines } = made.operation;
     const operation: Operation = {
@@ -135,26 +138,26 @@ class Hold {
     return { operation, start, end: end ?? Number.POSITIVE_INFINITY, outcome: "unknown" };
   }
 
-  contradictions(): Contradiction[] {
+  findContradictions(): Contradiction[] {
     const found: Contradiction[] = [];
-    const report = (rule: Rule, message: string, told: readonly (Operation | undefined)[]): void => {
+    const report = (rule: CheckerRule, message: string, told: readonly (Operation | undefined)[]): void => {
       const operations = told.filter((operation) => operation !== undefined);
       found.push({ rule, message: `hold ${this.id} ${message}`, operations, ofPositions: false });
     };
-    this.#compareFacts(report);
+    this.#checkSameContents(report);
     this.#checkEnds(report);
-    this.#checkTime(report);
+    this.#checkLifetime(report);
     return found;
   }
 
-  #compareFacts(report: Report): void {
+  #checkSameContents(report: ReportContradiction): void {
     const [first, ...others] = [
-      ...(this.made === undefined ? [] : [this.made.operation]),
+      ...(this.creatingWrite === undefined ? [] : [this.creatingWrite.operation]),
       ...this.#answers.filter(({ status }) => status === 200),
     ];
     if (first === undefined) return;
     for (const other of others) {
-      const field = other === first ? undefined : differentFact(first, other);
+      const field = other === first ? undefined : findDifferingField(first, other);
       if (field === undefined) continue;
       const fact = field === "priceMinor" ? "price" : field;
       const what = placesOrder(other)
@@ -165,21 +168,21 @@ class Hold {
     }
   }
 
-  #checkEnds(report: Report): void {
-    const [first, ...others] = this.#endings;
+  #checkEnds(report: ReportContradiction): void {
+    const [first, ...others] = this.#answersReportingEnd;
     if (first === undefined) return;
-    const how = finalStateOf(first);
-    const other = others.find((operation) => finalStateOf(operation) !== how);
-    const [one, another] = this.#ends;
+    const how = reportedFinalState(first);
+    const other = others.find((operation) => reportedFinalState(operation) !== how);
+    const [one, another] = this.#endingWrites;
     if (other !== undefined)
       report(
         "hold-ended-twice",
-        `has ${finalStateTexts[how ?? "expired"]}, and has ${finalStateTexts[finalStateOf(other) ?? "expired"]}`,
+        `has ${finalStateTexts[how ?? "expired"]}, and has ${finalStateTexts[reportedFinalState(other) ?? "expired"]}`,
         [first, other],
       );
     else if (another !== undefined)
       report("hold-ended-twice", `was ${how} twice`, [one?.operation, another.operation]);
-    const ended = endOf(first);
+    const ended = endTimeOf(first);
     const later =
       this.#extensions.find(({ start }) => start > ended)?.operation ??
       this.#answers.find(({ state, start }) => state === "active" && start > ended);
@@ -192,21 +195,21 @@ class Hold {
     );
   }
 
-  #checkTime(report: Report): void {
-    const { until, by } = this.#promise;
+  #checkLifetime(report: ReportContradiction): void {
+    const { until, by } = this.#promisedLifetime;
     const early = this.#answers.find((operation) => {
-      return finalStateOf(operation) === "expired" && endOf(operation) < until;
+      return reportedFinalState(operation) === "expired" && endTimeOf(operation) < until;
     });
     if (early !== undefined)
       report("hold-expired-early", "has expired before the time for which its units were promised", [
         by,
         early,
       ]);
-    const { made } = this;
+    const { creatingWrite: made } = this;
     if (made === undefined) return;
     const lost = this.#answers.find(({ reason, status, start, end }) => {
       const isMissing = status === 404 && (reason === undefined || reason === "hold-not-found");
-      const isEnded = this.#ends.some((write) => write.start <= (end ?? start));
+      const isEnded = this.#endingWrites.some((write) => write.start <= (end ?? start));
       return isMissing && !isEnded && start > made.end && (end ?? start) < until;
     });
     if (lost !== undefined)
@@ -217,7 +220,11 @@ class Hold {
   }
 }
 
-type Report = (rule: Rule, message: string, told: readonly (Operation | undefined)[]) => void;
+type ReportContradiction = (
+  rule: CheckerRule,
+  message: string,
+  told: readonly (Operation | undefined)[],
+) => void;
 
 const finalStateTexts: Readonly<Record<FinalState, string>> = {
   confirmed: "been confirmed",

@@ -5,7 +5,7 @@ export const mutants: MutantTable = {
   "expired-units-not-returned": {
     rule: "an expired hold returns its units",
     file: "features/holds/rules.ts",
-    from: 'returnUnits(transaction, hold);\n  return endHold(transaction, hold, "expired")',
+    from: 'freeHeldUnits(transaction, hold);\n  return endHold(transaction, hold, "expired")',
     to: 'return endHold(transaction, hold, "expired")',
   },
   "released-units-returned-twice": {
@@ -63,14 +63,14 @@ export const mutants: MutantTable = {
   "release-not-announced": {
     rule: "caches drop an item before a hold of it ends",
     file: "features/holds/feature.ts",
-    from: "affectsWithdrawn : affectsHeld",
-    to: "affectsWithdrawn : noItems",
+    from: "affectsWithdrawnOffers : affectsHeldItems",
+    to: "affectsWithdrawnOffers : noItems",
     without: assertions.writeSet,
   },
   "confirmed-whatever-the-version": {
     rule: "a hold is confirmed only in the version that its client knows",
     file: "features/holds/confirmation.ts",
-    from: "version === versionOf(hold) && ",
+    from: "version === holdVersion(hold) && ",
     to: "",
   },
   "confirmed-whatever-the-total": {

@@ -4,7 +4,7 @@
  */
 import { integerBetween, type Random } from "../../../src/lib/random.ts";
 import type { HoldState, Operation, OrderedLine } from "../../check/history.ts";
-import type { Interval, RandomTrading } from "../../check/random-trading.test-support.ts";
+import type { ClientInterval, RandomTrading } from "../../check/random-trading.test-support.ts";
 
 const secondNs = 1_000_000_000;
 
@@ -21,7 +21,7 @@ interface RandomHold {
 export class RandomHolds {
   readonly #market: RandomTrading;
   readonly #random: Random;
-  readonly #all: RandomHold[] = [];
+  readonly #knownHolds: RandomHold[] = [];
 
   constructor(market: RandomTrading, random: Random) {
     this.#market = market;
@@ -33,19 +33,19 @@ export class RandomHolds {
    * expires.
    */
   forget({ hold }: Operation): void {
-    const at = this.#all.findIndex(({ made }) => made.hold === hold);
-    const [forgotten] = at < 0 ? [] : this.#all.splice(at, 1);
-    if (forgotten !== undefined) this.#forgotten.push(forgotten);
+    const at = this.#knownHolds.findIndex(({ made }) => made.hold === hold);
+    const [forgotten] = at < 0 ? [] : this.#knownHolds.splice(at, 1);
+    if (forgotten !== undefined) this.#unacknowledgedHolds.push(forgotten);
   }
 
-  readonly #forgotten: RandomHold[] = [];
+  readonly #unacknowledgedHolds: RandomHold[] = [];
 
-  expire(now: number): void {
-    for (const hold of [...this.#all, ...this.#forgotten])
-      if (hold.state === "active" && hold.expiresAt <= now) this.#end(hold, "expired");
+  expireDueHolds(now: number): void {
+    for (const hold of [...this.#knownHolds, ...this.#unacknowledgedHolds])
+      if (hold.state === "active" && hold.expiresAt <= now) this.#endHold(hold, "expired");
   }
 
-  #end(hold: RandomHold, state: HoldState): void {
+  #endHold(hold: RandomHold, state: HoldState): void {
     const position = this.#market.nextPosition();
     for (const line of hold.drawn) {
       const item = this.#market.itemOf(line);
@@ -57,10 +57,10 @@ export class RandomHolds {
     Object.assign(hold, { state, position });
   }
 
-  operation(interval: Interval, key: string, now: number): Operation | undefined {
+  drawOperation(interval: ClientInterval, key: string, now: number): Operation | undefined {
     const dice = this.#random();
-    const hold = this.#all[integerBetween(this.#random, 0, Math.max(0, this.#all.length - 1))];
-    if (hold === undefined || dice < 0.4) return this.#make(interval, key, now);
+    const hold = this.#knownHolds[integerBetween(this.#random, 0, Math.max(0, this.#knownHolds.length - 1))];
+    if (hold === undefined || dice < 0.4) return this.#makeHold(interval, key, now);
     const { made, state, position } = hold;
     const { item, quantity, lines, value, hold: id } = made;
     const facts = { ...(lines === undefined ? { item, quantity } : { lines }), hold: id };
@@ -73,15 +73,15 @@ export class RandomHolds {
     if (state !== "active")
       return { ...asked, status: 409, position: this.#market.nextPosition(), reason: `hold-${state}` };
     if (op === "extend-hold") {
-      hold.expiresAt = Math.max(hold.expiresAt, this.#expiry(now, expiresIn));
+      hold.expiresAt = Math.max(hold.expiresAt, this.#drawExpiryTime(now, expiresIn));
       return { ...asked, status: 200, position: this.#market.nextPosition() };
     }
-    this.#end(hold, op === "confirm-hold" ? "confirmed" : "released");
+    this.#endHold(hold, op === "confirm-hold" ? "confirmed" : "released");
     const number = op === "confirm-hold" ? { number: this.#market.nextNumber(), ...told } : {};
     return { ...asked, ...number, status: 200, position: hold.position };
   }
 
-  #make(interval: Interval, key: string, now: number): Operation {
+  #makeHold(interval: ClientInterval, key: string, now: number): Operation {
     const lines = this.#market.drawLines();
     const { drawn, ...asked } = lines;
     const expiresIn = integerBetween(this.#random, 1, 30);
@@ -91,13 +91,13 @@ export class RandomHolds {
     const made = { ...request, ...decision, ...this.#market.pricesOf(lines), hold: `hold-of-${key}` };
     for (const line of drawn) this.#market.itemOf(line).held += line.quantity;
     const { position } = decision;
-    const expiresAt = this.#expiry(now, expiresIn);
-    this.#all.push({ made, drawn, state: "active", position, expiresAt });
+    const expiresAt = this.#drawExpiryTime(now, expiresIn);
+    this.#knownHolds.push({ made, drawn, state: "active", position, expiresAt });
     return made;
   }
 
   /** Draws the time of an expiry. Sometimes it is much later than due, as if the market had no leader. */
-  #expiry(now: number, seconds: number): number {
+  #drawExpiryTime(now: number, seconds: number): number {
     const factor = this.#random() < 0.8 ? 0.9 + 0.3 * this.#random() : 5 * this.#random() + 1;
     return now + Math.ceil(seconds * factor * secondNs);
   }

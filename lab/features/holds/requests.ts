@@ -9,8 +9,14 @@ import { assert } from "../../../src/lib/assert.ts";
 import type { HoldState, Operation, OrderedLine } from "../../check/history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { OrderRequest } from "../../sim/market/order-requests.ts";
-import { positionOf } from "../../sim/market/retried-write.ts";
-import { factsOf, jsonRequest, linesOf, orderOf, type Write } from "../../sim/market/writes.ts";
+import { replyPosition } from "../../sim/market/retried-write.ts";
+import {
+  jsonRequest,
+  linesToHistoryFields,
+  orderRequestBody,
+  verifiedLines,
+  type Write,
+} from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 
 /** A hold that a client made. */
@@ -27,61 +33,64 @@ const withoutPrices = (lines: readonly OrderedLine[]): OrderedLine[] =>
  * Returns the items, quantities and prices in a reply, for the history. Asserts that the items and quantities are those
  * that were requested.
  */
-function answerFields(answer: Order | Hold, asked: readonly OrderedLine[]): ReturnType<typeof factsOf> {
-  const shown = linesOf(answer);
+function historyFieldsFromReply(
+  answer: Order | Hold,
+  asked: readonly OrderedLine[],
+): ReturnType<typeof linesToHistoryFields> {
+  const shown = verifiedLines(answer);
   const isSame = JSON.stringify(withoutPrices(shown)) === JSON.stringify(withoutPrices(asked));
   assert(isSame, () => `a hold of ${JSON.stringify(asked)} is shown with ${JSON.stringify(shown)}`);
-  return factsOf(asked.map((line, i) => ({ ...line, ...shown[i] })));
+  return linesToHistoryFields(asked.map((line, i) => ({ ...line, ...shown[i] })));
 }
 
-export function hold(order: OrderRequest, expiresIn: number): Write {
+export function holdWrite(order: OrderRequest, expiresIn: number): Write {
   const request = (seconds: number): Request =>
-    jsonRequest("POST", "/holds", { ...orderOf(order), expiresIn: seconds });
+    jsonRequest("POST", "/holds", { ...orderRequestBody(order), expiresIn: seconds });
   const lines = order.lines.map(({ by: _, ...line }) => line);
   return {
-    asked: { op: "hold", ...factsOf(lines), expiresIn },
+    asked: { op: "hold", ...linesToHistoryFields(lines), expiresIn },
     request: request(expiresIn),
-    others: [request(expiresIn + 1), jsonRequest("POST", "/orders", orderOf(order))],
+    others: [request(expiresIn + 1), jsonRequest("POST", "/orders", orderRequestBody(order))],
     told: (data) => {
       const made = parseHold(data);
-      return { hold: made.id, ...answerFields(made, lines) };
+      return { hold: made.id, ...historyFieldsFromReply(made, lines) };
     },
   };
 }
 
-const requestFields = ({
+const historyFieldsFromHold = ({
   hold: id,
   lines,
 }: HeldUnits): Pick<Operation, "hold" | "item" | "quantity" | "lines"> => ({
   hold: id,
-  ...factsOf(withoutPrices(lines)),
+  ...linesToHistoryFields(withoutPrices(lines)),
 });
 
-export function extension(held: HeldUnits, expiresIn: number): Write {
+export function extendHoldWrite(held: HeldUnits, expiresIn: number): Write {
   const url = `/holds/${held.hold}`;
   return {
-    asked: { op: "extend-hold", ...requestFields(held), expiresIn },
+    asked: { op: "extend-hold", ...historyFieldsFromHold(held), expiresIn },
     request: jsonRequest("PATCH", url, { expiresIn }),
     others: [jsonRequest("PATCH", url, { expiresIn: expiresIn + 1 }), jsonRequest("DELETE", url, {})],
-    told: (data) => answerFields(parseHold(data), withoutPrices(held.lines)),
+    told: (data) => historyFieldsFromReply(parseHold(data), withoutPrices(held.lines)),
   };
 }
 
-export function release(held: HeldUnits): Write {
+export function releaseHoldWrite(held: HeldUnits): Write {
   const url = `/holds/${held.hold}`;
   return {
-    asked: { op: "release-hold", ...requestFields(held) },
+    asked: { op: "release-hold", ...historyFieldsFromHold(held) },
     request: jsonRequest("DELETE", url, {}),
     others: [jsonRequest("POST", `${url}/confirm`, {})],
-    told: (data) => answerFields(parseHold(data), withoutPrices(held.lines)),
+    told: (data) => historyFieldsFromReply(parseHold(data), withoutPrices(held.lines)),
   };
 }
 
 /** Builds the request that confirms a hold. `reference` replaces the hold's reference. */
-export function confirmation(held: HeldUnits, reference: string | undefined): Write {
+export function confirmHoldWrite(held: HeldUnits, reference: string | undefined): Write {
   const url = `/holds/${held.hold}/confirm`;
   return {
-    asked: { op: "confirm-hold", ...requestFields(held) },
+    asked: { op: "confirm-hold", ...historyFieldsFromHold(held) },
     request: jsonRequest("POST", url, reference === undefined ? {} : { reference }),
     others: [jsonRequest("POST", url, { reference: "another" })],
     told: (data) => {
@@ -91,7 +100,7 @@ export function confirmation(held: HeldUnits, reference: string | undefined): Wr
         order.reference === expected,
         () => `order ${order.number} has the reference ${order.reference}`,
       );
-      return { number: order.number, ...answerFields(order, withoutPrices(held.lines)) };
+      return { number: order.number, ...historyFieldsFromReply(order, withoutPrices(held.lines)) };
     },
   };
 }
@@ -115,8 +124,8 @@ export async function queryHold(
   const found = parseHold(parseBody(body).data);
   const state = found.status as HoldState;
   clients.record({
-    ...{ client, op: "query-hold", start, end: http.nowNs, status, position: positionOf(outcome) },
-    ...{ hold: held.hold, state, ...answerFields(found, withoutPrices(held.lines)) },
+    ...{ client, op: "query-hold", start, end: http.nowNs, status, position: replyPosition(outcome) },
+    ...{ hold: held.hold, state, ...historyFieldsFromReply(found, withoutPrices(held.lines)) },
   });
   return state;
 }

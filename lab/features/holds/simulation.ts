@@ -2,9 +2,9 @@
 import { seededRandom } from "../../../src/lib/random.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { HoldClients, type HoldSituation, situations } from "./clients.ts";
-import { holdProblem, journalProblem } from "./invariants.ts";
+import { findHeldUnitsViolation, findHoldJournalViolation } from "./invariants.ts";
 
-const holdsShare = 0.5;
+const shareOfRunsWithHolds = 0.5;
 const holdsSalt = 0x68_6f6c64;
 
 /**
@@ -13,7 +13,7 @@ const holdsSalt = 0x68_6f6c64;
  */
 export function holdsEveryMs(seed: number): number | undefined {
   const drawn = seededRandom(seed ^ holdsSalt);
-  if (drawn() >= holdsShare) return undefined;
+  if (drawn() >= shareOfRunsWithHolds) return undefined;
   return drawn() < 0.5 ? 400 : 1_200;
 }
 
@@ -26,9 +26,9 @@ export const simulation: Simulation<HoldSituation> = {
         const everyMs = holdsEveryMs(scene.seed);
         if (everyMs !== undefined) holdClients.start(everyMs);
       },
-      problem: holdProblem,
-      finalProblem: journalProblem,
-      readEverything: () => holdClients.queryAll(),
+      problem: findHeldUnitsViolation,
+      finalProblem: findHoldJournalViolation,
+      readEverything: () => holdClients.queryAllHolds(),
     };
   },
 };

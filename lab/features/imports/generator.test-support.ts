@@ -9,13 +9,23 @@ import { ByteWriter } from "../../../src/lib/bytes.ts";
 import { itemId } from "../../../src/lib/units.ts";
 import type { RequestId } from "../../../src/market/values/request-id.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
-import { locationNames, newItem, product, skus, uses } from "../items/generator.test-support.ts";
+import {
+  bundleComponents,
+  locationNames,
+  newItem,
+  productRequest,
+  skus,
+} from "../items/generator.test-support.ts";
 
-const source = fc.constantFrom("a", "b", "c").map((variant) => ({ system: "shop", handle: "tee", variant }));
+const importSourceArbitrary = fc
+  .constantFrom("a", "b", "c")
+  .map((variant) => ({ system: "shop", handle: "tee", variant }));
 
 const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
-  fc.tuple(newItem, source).map(([item, source]): ImportRow => ({ kind: "add-item", item, source })),
-  fc.tuple(fc.integer({ min: 1, max: 12 }), source).map(
+  fc
+    .tuple(newItem, importSourceArbitrary)
+    .map(([item, source]): ImportRow => ({ kind: "add-item", item, source })),
+  fc.tuple(fc.integer({ min: 1, max: 12 }), importSourceArbitrary).map(
     ([moved, source]): ImportRow => ({
       kind: "edit-item",
       item: { kind: "id", id: itemId(1) },
@@ -41,8 +51,8 @@ const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
       fc.integer({ min: 1, max: 4 }),
       fc.record(
         {
-          product,
-          uses,
+          product: productRequest,
+          uses: bundleComponents,
           stocks: fc.integer({ min: -3, max: 9 }).map((delta) => [{ location: "north", delta, supplied: 0 }]),
         },
         { requiredKeys: [], noNullPrototype: true },
@@ -52,7 +62,7 @@ const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
 );
 
 /** Builds the `stage-import` command that uploads `rows` as part number `part` of the test import. */
-export function importPart(
+export function stageImportCommand(
   id: RequestId,
   part: number,
   rows: readonly ImportRow[],
@@ -62,17 +72,17 @@ export function importPart(
   return { kind: "stage-import", id, import: [1, 2, 3, 4], part, rows: writer.finish() };
 }
 
-const someMode = fc.constantFrom({}, {}, {}, { isDryRun: true } as const);
+const dryRunFields = fc.constantFrom({}, {}, {}, { isDryRun: true } as const);
 const stageCommand: fc.Arbitrary<CommandOf<"stage-import">> = fc
   .tuple(
     requestId,
     fc.integer({ min: 0, max: 1 }),
     fc.array(someImportRow, { minLength: 1, maxLength: 2 }),
-    someMode,
+    dryRunFields,
   )
-  .map(([id, part, rows, mode]) => ({ ...importPart(id, part, rows), ...mode }));
+  .map(([id, part, rows, mode]) => ({ ...stageImportCommand(id, part, rows), ...mode }));
 const commitCommand: fc.Arbitrary<CommandOf<"commit-import">> = fc
-  .tuple(requestId, fc.integer({ min: 1, max: 2 }), someMode)
+  .tuple(requestId, fc.integer({ min: 1, max: 2 }), dryRunFields)
   .map(([id, parts, mode]) => ({ kind: "commit-import", id, import: [1, 2, 3, 4], parts, ...mode }));
 
 export const generator: CommandGenerator<typeof imports> = {

@@ -11,10 +11,10 @@ import type { ItemReference } from "../../../src/market/items/item-reference.ts"
 import type { TermsChange } from "../../../src/market/items/item-terms.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
-const names = fc.constantFrom("Lamp", "lamp", "ROPE", "Äpfel", "Unknown", "New");
+const itemNames = fc.constantFrom("Lamp", "lamp", "ROPE", "Äpfel", "Unknown", "New");
 export const skus: fc.Arbitrary<string> = fc.constantFrom("0042", "7");
-export const reference: fc.Arbitrary<ItemReference> = fc.oneof(
-  names.map((name) => ({ kind: "name", name }) as const),
+export const itemReference: fc.Arbitrary<ItemReference> = fc.oneof(
+  itemNames.map((name) => ({ kind: "name", name }) as const),
   fc.integer({ min: 1, max: 5 }).map((id) => ({ kind: "id", id: itemId(id) }) as const),
   skus.map((sku) => ({ kind: "sku", sku }) as const),
 );
@@ -26,7 +26,7 @@ export const locationNames: fc.Arbitrary<string> = fc.constantFrom(
   "damaged",
 );
 export const productNames: fc.Arbitrary<string> = fc.constantFrom("Air", "air", "Boot");
-export const product: fc.Arbitrary<ProductRequest> = fc.record(
+export const productRequest: fc.Arbitrary<ProductRequest> = fc.record(
   {
     name: productNames,
     options: fc.constant([{ name: "size", value: "42" }]),
@@ -34,21 +34,27 @@ export const product: fc.Arbitrary<ProductRequest> = fc.record(
   },
   { requiredKeys: ["name"], noNullPrototype: true },
 );
-export const uses: fc.Arbitrary<UsesRequest> = fc.array(
-  fc.record({ item: reference, units: fc.integer({ min: 1, max: 3 }) }, { noNullPrototype: true }),
+export const bundleComponents: fc.Arbitrary<UsesRequest> = fc.array(
+  fc.record({ item: itemReference, units: fc.integer({ min: 1, max: 3 }) }, { noNullPrototype: true }),
   { maxLength: 2 },
 );
 const plainItem: fc.Arbitrary<ItemDefinition> = fc
-  .tuple(names, fc.integer({ min: 0, max: 120 }), fc.option(skus))
+  .tuple(itemNames, fc.integer({ min: 0, max: 120 }), fc.option(skus))
   .map(([name, quantity, sku]): ItemDefinition => {
     const item = { name, priceMinor: 70, quantity };
     return sku === null ? item : { ...item, sku };
   });
-const stocks = fc.integer({ min: 0, max: 30 }).map((quantity) => [{ location: "north", quantity }]);
+const stocksAtNorth = fc.integer({ min: 0, max: 30 }).map((quantity) => [{ location: "north", quantity }]);
 export const newItem: fc.Arbitrary<ItemDefinition> = fc.oneof(
   plainItem,
   fc
-    .tuple(plainItem, fc.record({ product, uses, stocks }, { requiredKeys: [], noNullPrototype: true }))
+    .tuple(
+      plainItem,
+      fc.record(
+        { product: productRequest, uses: bundleComponents, stocks: stocksAtNorth },
+        { requiredKeys: [], noNullPrototype: true },
+      ),
+    )
     .map(([item, more]): ItemDefinition => {
       const hasNoStock = (more.uses?.length ?? 0) > 0 && more.stocks === undefined && item.quantity % 2 === 0;
       return { ...item, ...more, ...(hasNoStock && { hasNoStock, quantity: 0 }) };
@@ -62,7 +68,7 @@ const changeItemCommand: fc.Arbitrary<CommandOf<"change-item">> = fc.record(
   {
     kind: fc.constant("change-item" as const),
     id: requestId,
-    item: reference,
+    item: itemReference,
     priceMinor: fc.integer({ min: 0, max: 600 }),
     delta: fc.integer({ min: -60, max: 60 }),
     title: fc.constantFrom("A lamp", "Light"),
@@ -72,7 +78,7 @@ const changeItemCommand: fc.Arbitrary<CommandOf<"change-item">> = fc.record(
   { requiredKeys: ["kind", "id", "item"], noNullPrototype: true },
 );
 const nullable = <T>(values: fc.Arbitrary<T>): fc.Arbitrary<T | null> => fc.option(values, { freq: 3 });
-export const terms: fc.Arbitrary<TermsChange> = fc.record(
+export const termsChange: fc.Arbitrary<TermsChange> = fc.record(
   {
     hidden: fc.constantFrom(true as const, null, null, null),
     requiresShipping: fc.constantFrom(true, true, null),
@@ -91,14 +97,14 @@ const editItemCommand: fc.Arbitrary<CommandOf<"edit-item">> = fc.oneof(
     {
       kind: fc.constant("edit-item" as const),
       id: requestId,
-      item: reference,
+      item: itemReference,
       priceMinor: fc.integer({ min: 0, max: 600 }),
       delta: fc.integer({ min: -60, max: 60 }),
       texts: fc.record(
-        { name: names, title: fc.constant("A lamp"), sku: skus },
+        { name: itemNames, title: fc.constant("A lamp"), sku: skus },
         { requiredKeys: [], noNullPrototype: true },
       ),
-      terms,
+      terms: termsChange,
     },
     { requiredKeys: ["kind", "id", "item"], noNullPrototype: true },
   ),
@@ -106,16 +112,16 @@ const editItemCommand: fc.Arbitrary<CommandOf<"edit-item">> = fc.oneof(
     {
       kind: fc.constant("edit-item" as const),
       id: requestId,
-      item: reference,
+      item: itemReference,
       delta: fc.integer({ min: -10, max: 30 }),
       location: locationNames,
-      product: nullable(product),
-      uses,
+      product: nullable(productRequest),
+      uses: bundleComponents,
     },
     { requiredKeys: ["kind", "id", "item"], noNullPrototype: true },
   ),
   fc
-    .tuple(requestId, reference, fc.integer({ min: 0, max: 60 }), fc.constantFrom(0, 10, 50))
+    .tuple(requestId, itemReference, fc.integer({ min: 0, max: 60 }), fc.constantFrom(0, 10, 50))
     .map(([id, item, onHand, expected]): CommandOf<"edit-item"> => {
       return { kind: "edit-item", id, item, count: { onHand, expected } };
     }),

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JournalChange } from "../../../src/app/schema.ts";
-import { lamp, madeUpRows } from "../../sim/market/replica-rows.test-support.ts";
-import { supplyProblem } from "./invariants.ts";
+import { fakeReplicaRows, lamp } from "../../sim/market/replica-rows.test-support.ts";
+import { findSupplyViolation } from "./invariants.ts";
 
 const definition = { items: [{ name: "Lamp", priceMinor: 5, quantity: 10 }] };
 
 test("the supply invariant fails if the journal does not explain how many units of an item were supplied", () => {
   const more = { ...lamp, supplied: 12 };
   const change: JournalChange = { kind: "item-changed", item: more, delta: 2 };
-  assert.equal(supplyProblem(madeUpRows({ items: [lamp] }), definition), undefined);
-  assert.equal(supplyProblem(madeUpRows({ items: [more] }, [change]), definition), undefined);
+  assert.equal(findSupplyViolation(fakeReplicaRows({ items: [lamp] }), definition), undefined);
+  assert.equal(findSupplyViolation(fakeReplicaRows({ items: [more] }, [change]), definition), undefined);
   assert.match(
-    supplyProblem(madeUpRows({ items: [more] }), definition) ?? "",
+    findSupplyViolation(fakeReplicaRows({ items: [more] }), definition) ?? "",
     /supplied with 12 units, and with 10 by the journal/,
   );
 });

@@ -8,24 +8,34 @@ import { holdsTable } from "../../../src/features/holds/tables.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import { itemsTable } from "../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
-import { placesOf, Tally, takenBy, tradedUnits, type Units } from "../../sim/market/stock-rows.ts";
+import {
+  countersByLocation,
+  StockTally,
+  stockTakenByLine,
+  tradedUnits,
+  type UnitsAtLocation,
+} from "../../sim/market/stock-rows.ts";
 
-const atDefault = (id: number, quantity: number): Units => ({ id, location: "default", quantity });
+const unitsAtDefaultLocation = (id: number, quantity: number): UnitsAtLocation => ({
+  id,
+  location: "default",
+  quantity,
+});
 
-function suppliedBy(change: JournalChange): readonly Units[] {
+function unitsSuppliedByChange(change: JournalChange): readonly UnitsAtLocation[] {
   switch (change.kind) {
     case "item-added":
-      return placesOf(change.item);
+      return countersByLocation(change.item);
     case "item-changed": {
       const { item, delta, stocks = [] } = change;
       const elsewhere = stocks.map(({ location, delta: quantity }) => ({ id: item.id, location, quantity }));
-      return [atDefault(item.id, delta), ...elsewhere];
+      return [unitsAtDefaultLocation(item.id, delta), ...elsewhere];
     }
     case "item-restocked":
-      return [atDefault(change.item, change.units)];
+      return [unitsAtDefaultLocation(change.item, change.units)];
     case "units-written-off":
       return change.lines
-        .flatMap((line) => takenBy(line))
+        .flatMap((line) => stockTakenByLine(line))
         .flatMap((units) => (units.isUnstocked ? [] : { ...units, quantity: -units.quantity }));
     case "units-rebooked":
       return change.moved.map(({ id, location = "default", quantity, aside = 0 }) => ({
@@ -47,18 +57,21 @@ function suppliedBy(change: JournalChange): readonly Units[] {
  * Checks that the journal is sorted by position, and that its entries (restocks, transfers, write-offs and so on) add
  * up to each item's supplied units at each location. Returns the violation, if any.
  */
-export function supplyProblem(
+export function findSupplyViolation(
   rows: ReplicaRows,
   definition: Pick<MarketDefinition, "items">,
 ): string | undefined {
-  const supplied = new Tally();
+  const supplied = new StockTally();
   for (const [i, { quantity, stocks = [] }] of definition.items.entries())
-    supplied.add([atDefault(i + 1, quantity), ...stocks.map((stock) => ({ ...stock, id: i + 1 }))]);
+    supplied.add([
+      unitsAtDefaultLocation(i + 1, quantity),
+      ...stocks.map((stock) => ({ ...stock, id: i + 1 })),
+    ]);
   let last = 0;
   for (const { position, entries } of rows.journal) {
     if (position <= last) return `the journal has position ${position} after ${last}`;
     last = position;
-    supplied.add(entries.flatMap(suppliedBy));
+    supplied.add(entries.flatMap(unitsSuppliedByChange));
   }
   const { kept, returned } = tradedUnits(rows);
   for (const { units, to } of returned.filter((each) => !each.units.isUnstocked)) {
@@ -67,9 +80,11 @@ export function supplyProblem(
   }
   // For an item without its own stock, the supplied units equal the held and sold units.
   const held = [...rows.of(holdsTable)].flatMap(({ end, lines }) => (end === undefined ? lines : []));
-  supplied.add([...kept, ...held.flatMap((line) => takenBy(line))].filter(({ isUnstocked }) => isUnstocked));
-  for (const { id, location, name, supplied: told } of [...rows.of(itemsTable)].flatMap(placesOf)) {
-    const units = supplied.at(id, location);
+  supplied.add(
+    [...kept, ...held.flatMap((line) => stockTakenByLine(line))].filter(({ isUnstocked }) => isUnstocked),
+  );
+  for (const { id, location, name, supplied: told } of [...rows.of(itemsTable)].flatMap(countersByLocation)) {
+    const units = supplied.unitsAt(id, location);
     if (units !== told) return `${name} was supplied with ${told} units, and with ${units} by the journal`;
   }
   return undefined;

@@ -6,20 +6,20 @@
 import { parseItem } from "../../../src/client/parse.ts";
 import type { Item } from "../../../src/client/types.ts";
 import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
-import { jsonRequest, stateOf, type Write } from "../../sim/market/writes.ts";
+import { jsonRequest, mutableItemFields, type Write } from "../../sim/market/writes.ts";
 
 interface ItemChange {
   readonly priceMinor?: number;
   readonly delta?: number;
 }
 
-export function change(resource: string, item: string, what: ItemChange): Write {
+export function changeItemWrite(resource: string, item: string, what: ItemChange): Write {
   const url = `/${resource}/${item}`;
   return {
     asked: { op: "change", item, ...what },
     request: jsonRequest("PATCH", url, what),
     others: [jsonRequest("PATCH", url, { ...what, topic: "Another" })],
-    told: (data) => ({ value: stateOf(parseItem(data)) }),
+    told: (data) => ({ value: mutableItemFields(parseItem(data)) }),
   };
 }
 
@@ -27,7 +27,7 @@ export function change(resource: string, item: string, what: ItemChange): Write 
  * Builds the request that adds an item. The history records it as a change of stock and price. `added` is called with
  * the new item when the answer arrives.
  */
-export function addition(
+export function addItemWrite(
   resource: string,
   item: Required<Pick<ItemDefinition, "name" | "sku" | "quantity" | "priceMinor">>,
   added: (item: Item) => void,
@@ -40,7 +40,7 @@ export function addition(
     told: (data) => {
       const shown = parseItem(data);
       added(shown);
-      return { value: stateOf(shown) };
+      return { value: mutableItemFields(shown) };
     },
   };
 }

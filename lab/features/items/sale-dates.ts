@@ -11,7 +11,7 @@ import type { ItemDefinition } from "../../../src/market/definition/definition.t
 import type { Machine } from "../../sim/machines/machine.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { SimCluster } from "../../sim/market/cluster.ts";
-import type { Scene } from "../../sim/market/simulated-feature.ts";
+import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 
@@ -20,51 +20,51 @@ export const dateSituations = [
   "a wrong clock decided a sale date",
 ] as const;
 
-type DateScene = Scene<(typeof dateSituations)[number]>;
+type DateScene = SimulationContext<(typeof dateSituations)[number]>;
 
 const dayMs = 24 * 60 * 60_000;
-const askEveryMs = 400;
-const jumpEveryMs = 8_000;
+const probeIntervalMs = 400;
+const clockJumpIntervalMs = 8_000;
 
 const datedItem = (name: string, availableFrom: number, availableUntil: number): ItemDefinition => {
   return { name, priceMinor: 100, quantity: 2, terms: { availableFrom, availableUntil, maxPerOrder: 1 } };
 };
 
-const onSale = datedItem("Today", epochMs - dayMs, epochMs + dayMs);
+const itemOnSaleNow = datedItem("Today", epochMs - dayMs, epochMs + dayMs);
 export const datedItems: readonly ItemDefinition[] = [
   datedItem("Yesterday", epochMs - 400 * dayMs, epochMs - dayMs),
-  onSale,
+  itemOnSaleNow,
   datedItem("Tomorrow", epochMs + dayMs, epochMs + 400 * dayMs),
 ];
 
-export class SaleDates {
+export class SaleDateClient {
   readonly #cluster: SimCluster;
   readonly #clients: Clients;
   /** The machines of all order replicas so far, removed ones included. */
   readonly #machines = new Set<Machine>();
-  readonly #reached: DateScene["reached"];
+  readonly #reportSituation: DateScene["reached"];
 
   constructor({ cluster, clients, reached }: DateScene) {
     this.#cluster = cluster;
     this.#clients = clients;
-    this.#reached = reached;
+    this.#reportSituation = reached;
   }
 
   start(jumps: boolean): void {
-    this.#clients.repeat(askEveryMs, () => void this.#ask());
-    if (jumps) this.#clients.repeat(jumpEveryMs, () => this.#jump());
+    this.#clients.repeat(probeIntervalMs, () => void this.#probeSaleDates());
+    if (jumps) this.#clients.repeat(clockJumpIntervalMs, () => this.#shiftLeaderClock());
   }
 
-  #jump(): void {
+  #shiftLeaderClock(): void {
     const { schedule, replicas } = this.#cluster;
     const { machine } = replicas.find(({ leads }) => leads) ?? schedule.pick(replicas);
     const ms = schedule.pick([-365, 365]) * dayMs;
-    this.#reached("a leader's clock was a year off for a while");
+    this.#reportSituation("a leader's clock was a year off for a while");
     machine.shiftWallClock(ms);
     schedule.after(schedule.random() * 4_000, () => machine.shiftWallClock(-ms));
   }
 
-  async #ask(): Promise<void> {
+  async #probeSaleDates(): Promise<void> {
     const { schedule, frontendPorts } = this.#cluster;
     const noteMachines = (): void => {
       for (const { machine } of this.#cluster.replicas) this.#machines.add(machine);
@@ -77,10 +77,10 @@ export class SaleDates {
     if (outcome.kind !== "reply" || outcome.status >= 429) return;
     noteMachines();
     const isRefusedByDate = outcome.body.includes('"not-on-sale"');
-    if (isRefusedByDate === (item !== onSale)) return;
+    if (isRefusedByDate === (item !== itemOnSaleNow)) return;
     const wasWrong = ({ wallOffsetMs, wallShiftedAt }: Machine): boolean =>
       Math.abs(wallOffsetMs) > dayMs / 2 || wallShiftedAt >= sentAt;
-    if ([...this.#machines].some(wasWrong)) this.#reached("a wrong clock decided a sale date");
+    if ([...this.#machines].some(wasWrong)) this.#reportSituation("a wrong clock decided a sale date");
     else
       schedule.fail(new Error(`all clocks are right, but the dates of ${item.name} gave: ${outcome.body}`));
   }

@@ -3,11 +3,11 @@
 import { seededRandom } from "../../../src/lib/random.ts";
 import type { SimCluster } from "../../sim/market/cluster.ts";
 import { type KnownItem, pickItem } from "../../sim/market/order-requests.ts";
-import { writeWithKey } from "../../sim/market/retried-write.ts";
-import type { Scene, Simulation } from "../../sim/market/simulated-feature.ts";
-import { supplyProblem } from "./invariants.ts";
-import { addition, change } from "./requests.ts";
-import { datedItems, dateSituations, SaleDates } from "./sale-dates.ts";
+import { writeWithNewKey } from "../../sim/market/retried-write.ts";
+import type { Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
+import { findSupplyViolation } from "./invariants.ts";
+import { addItemWrite, changeItemWrite } from "./requests.ts";
+import { datedItems, dateSituations, SaleDateClient } from "./sale-dates.ts";
 
 const situations = [
   ...dateSituations,
@@ -21,17 +21,18 @@ type Situation = (typeof situations)[number];
 /** The maximum number of items that clients add during one simulated run. */
 const addedItemsMax = 3;
 /** The share of simulated runs that have items with sale dates. */
-const datesShare = 0.2;
+const shareOfRunsWithSaleDates = 0.2;
 const datesSalt = 0x64_617465;
 
-export const hasDates = (seed: number): boolean => seededRandom(seed ^ datesSalt)() < datesShare;
+export const hasSaleDates = (seed: number): boolean =>
+  seededRandom(seed ^ datesSalt)() < shareOfRunsWithSaleDates;
 
 export const simulation: Simulation<Situation> = {
   situations,
-  items: (seed) => (hasDates(seed) ? datedItems : []),
+  items: (seed) => (hasSaleDates(seed) ? datedItems : []),
   join: (scene) => ({
     start() {
-      if (hasDates(scene.seed)) new SaleDates(scene).start(scene.faults);
+      if (hasSaleDates(scene.seed)) new SaleDateClient(scene).start(scene.faults);
     },
     actions: [
       { rank: 3, chance: 0.05, run: (client) => changeItem(scene, client) },
@@ -43,24 +44,24 @@ export const simulation: Simulation<Situation> = {
       else if (reason === "name-taken") scene.reached("an item's name was taken");
       else if (reason === "max-quantity-exceeded") scene.reached("a change would have brought too much");
     },
-    finalProblem: (rows) => supplyProblem(rows, scene.cluster.wholeDefinition),
+    finalProblem: (rows) => findSupplyViolation(rows, scene.cluster.wholeDefinition),
   }),
 };
 
-function changeItem({ cluster, clients }: Scene<Situation>, client: number): void {
+function changeItem({ cluster, clients }: SimulationContext<Situation>, client: number): void {
   const { schedule, definition } = cluster;
   const item = pickItem(schedule, clients.items);
   const priceMinor = schedule.between(100, 9_999);
-  const delta = drawDelta(cluster, item);
+  const delta = drawStockDelta(cluster, item);
   const what = schedule.pick([{ priceMinor }, { delta }, { delta }, { delta, priceMinor }]);
-  void writeWithKey(clients, client, change(definition.resource, item.name, what));
+  void writeWithNewKey(clients, client, changeItemWrite(definition.resource, item.name, what));
 }
 
 /**
  * Draws a change of an item's stock: a small one, or one that brings the stock close to zero or to the market's
  * maximum, on either side of that bound.
  */
-function drawDelta({ schedule, definition }: SimCluster, { quantity }: KnownItem): number {
+function drawStockDelta({ schedule, definition }: SimCluster, { quantity }: KnownItem): number {
   const what = schedule.random();
   if (what < 0.25) return (definition.maxQuantity ?? quantity) - quantity + schedule.between(-6, 2);
   if (what < 0.5) return -quantity + schedule.between(-1, 6);
@@ -68,18 +69,18 @@ function drawDelta({ schedule, definition }: SimCluster, { quantity }: KnownItem
 }
 
 /** Sometimes two clients add the same item at the same time, and one of them must be refused. */
-function addItem({ cluster, clients, reached }: Scene<Situation>, client: number): void {
+function addItem({ cluster, clients, reached }: SimulationContext<Situation>, client: number): void {
   const { schedule, definition } = cluster;
-  if (clients.added.size >= addedItemsMax) return;
-  const name = `Parcel-${clients.added.size + 1}`;
-  clients.added.add(name);
+  if (clients.addedItemNames.size >= addedItemsMax) return;
+  const name = `Parcel-${clients.addedItemNames.size + 1}`;
+  clients.addedItemNames.add(name);
   for (let i = schedule.chance(0.3) ? 2 : 1; i > 0; i--) {
     const sku = `sku of ${name}`;
     const [quantity, priceMinor] = [schedule.between(1, 30), schedule.between(100, 9_999)];
-    const write = addition(definition.resource, { name, sku, quantity, priceMinor }, (shown) => {
+    const write = addItemWrite(definition.resource, { name, sku, quantity, priceMinor }, (shown) => {
       reached("an item was added");
       clients.items.add({ ...shown, sku });
     });
-    void writeWithKey(clients, client, write);
+    void writeWithNewKey(clients, client, write);
   }
 }

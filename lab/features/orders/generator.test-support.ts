@@ -8,28 +8,28 @@ import type { LineRequest } from "../../../src/features/orders/order-request.ts"
 import { anyCharacter } from "../../../src/lib/characters.test-support.ts";
 import { orderNumber } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId, writeOff } from "../generator.test-support.ts";
-import { locationNames, reference } from "../items/generator.test-support.ts";
+import { itemReference, locationNames } from "../items/generator.test-support.ts";
 
-const line: fc.Arbitrary<LineRequest> = fc.record(
+const lineRequest: fc.Arbitrary<LineRequest> = fc.record(
   {
-    item: reference,
+    item: itemReference,
     quantity: fc.integer({ min: 1, max: 45 }),
     limitMinor: fc.integer({ min: 0, max: 600 }),
   },
   { requiredKeys: ["item", "quantity"], noNullPrototype: true },
 );
-const sourcing = fc.record(
+const sourcingOptions = fc.record(
   { from: fc.array(locationNames, { minLength: 1, maxLength: 3 }), isWhole: fc.boolean() },
   { requiredKeys: ["isWhole"], noNullPrototype: true },
 );
-const plainCommand: fc.Arbitrary<CommandOf<"place">> = fc
+const plainPlaceCommand: fc.Arbitrary<CommandOf<"place">> = fc
   .record(
     {
       kind: fc.constant("place" as const),
       id: requestId,
       side: fc.constantFrom("buy" as const, "sell" as const),
       shape: fc.constant("lines" as const),
-      lines: fc.array(line, { minLength: 1, maxLength: 4 }),
+      lines: fc.array(lineRequest, { minLength: 1, maxLength: 4 }),
       reference: fc.string({ unit: anyCharacter, maxLength: 20 }),
       customer: fc.oneof(
         fc.constantFrom("Ann", " Ann", "Bob"),
@@ -43,17 +43,19 @@ const plainCommand: fc.Arbitrary<CommandOf<"place">> = fc
  * Generates an order with a waiting-room admission. The admission fits any generated sale, because those all use the
  * same nonce.
  */
-const admittedCommand = fc.tuple(plainCommand, fc.constantFrom("Lamp", "Äpfel"), fc.nat(2), fc.nat(3)).map(
-  ([command, name, arrival, lot]): CommandOf<"place"> => ({
-    ...command,
-    ...{ side: "buy", lines: [named(name, 1)], customer: "Ann" },
-    admission: { sale: [1, 2, 3, 4], customer: "Ann", arrival, lot },
-  }),
-);
+const placeWithAdmissionCommand = fc
+  .tuple(plainPlaceCommand, fc.constantFrom("Lamp", "Äpfel"), fc.nat(2), fc.nat(3))
+  .map(
+    ([command, name, arrival, lot]): CommandOf<"place"> => ({
+      ...command,
+      ...{ side: "buy", lines: [named(name, 1)], customer: "Ann" },
+      admission: { sale: [1, 2, 3, 4], customer: "Ann", arrival, lot },
+    }),
+  );
 export const placeCommand: fc.Arbitrary<CommandOf<"place">> = fc.oneof(
-  { weight: 5, arbitrary: plainCommand },
-  admittedCommand,
-  plainCommand.map(
+  { weight: 5, arbitrary: plainPlaceCommand },
+  placeWithAdmissionCommand,
+  plainPlaceCommand.map(
     (command): CommandOf<"place"> => ({
       ...command,
       side: "buy",
@@ -64,7 +66,7 @@ export const placeCommand: fc.Arbitrary<CommandOf<"place">> = fc.oneof(
       metadata: [{ key: "address", value: "1 High St" }],
     }),
   ),
-  fc.tuple(plainCommand, sourcing).map(([command, choice]) => ({ ...command, sourcing: choice })),
+  fc.tuple(plainPlaceCommand, sourcingOptions).map(([command, choice]) => ({ ...command, sourcing: choice })),
 );
 const cancelCommand: fc.Arbitrary<CommandOf<"cancel">> = fc
   .tuple(requestId, fc.constantFrom(0, 0, 0, 1, 1, 2, 3, 9), writeOff)

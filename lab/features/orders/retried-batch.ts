@@ -10,9 +10,9 @@ import { assert } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { OrderRequest } from "../../sim/market/order-requests.ts";
-import { positionOf, refusalOf, retryForMs } from "../../sim/market/retried-write.ts";
-import type { Scene } from "../../sim/market/simulated-feature.ts";
-import { batch, order, type Write } from "../../sim/market/writes.ts";
+import { refusalHistoryFields, replyPosition, retryForMs } from "../../sim/market/retried-write.ts";
+import type { SimulationContext } from "../../sim/market/simulated-feature.ts";
+import { batchRequest, orderWrite, type Write } from "../../sim/market/writes.ts";
 
 export const batchSituations = [
   "a batch was answered",
@@ -20,7 +20,7 @@ export const batchSituations = [
   "a batch's key was used for something else, and refused",
 ] as const;
 
-type BatchScene = Scene<(typeof batchSituations)[number]>;
+type BatchScene = SimulationContext<(typeof batchSituations)[number]>;
 
 /** One order of the batch. */
 interface BatchOrder {
@@ -37,14 +37,14 @@ interface BatchOrder {
 }
 
 /** The delays before a retry. Some are long, so that the market's clock advances in between. */
-const retriesMs = [300, 300, 3_000] as const;
-const retryMs = 300;
+const batchRetryDelaysMs = [300, 300, 3_000] as const;
+const positionQueryRetryMs = 300;
 const abandonChance = 0.3;
 const repeatChance = 0.2;
 const reuseKeyChance = 0.2;
 
 /** Sends a batch of at least two orders. */
-export async function orderBatch(
+export async function sendBatchUntilDecided(
   scene: BatchScene,
   client: number,
   orderRequests: readonly OrderRequest[],
@@ -53,7 +53,7 @@ export async function orderBatch(
   const { clients } = scene;
   const { http, schedule, ports } = clients;
   const parts = orderRequests.map((orderRequest, i): BatchOrder => {
-    const write = order(orderRequest);
+    const write = orderWrite(orderRequest);
     const asked = { client, ...write.asked, key: `${key}, order ${i}` };
     return { write, asked, mayHaveHappened: false, outcome: undefined };
   });
@@ -62,21 +62,21 @@ export async function orderBatch(
     const start = http.nowNs;
     const port = schedule.pick(ports);
     clients.events.sent(port, parts.length);
-    const outcome = await clients.send(port, batch(orderRequests), key);
+    const outcome = await clients.send(port, batchRequest(orderRequests), key);
     if (outcome.kind === "reply" && outcome.status === 200) recordAnswers(scene, parts, outcome.body, start);
     else if (outcome.kind === "lost" || (outcome.kind === "reply" && outcome.status === 504))
-      for (const part of parts) recordUnknown(clients, part, start);
+      for (const part of parts) recordUnknownOutcome(clients, part, start);
     else if (outcome.kind === "reply")
       assert(outcome.status === 503, () => `a batch was answered ${outcome.status} ${outcome.body}`);
     const open = parts.filter((part) => part.outcome === undefined);
     if (open.length === 0 && !schedule.chance(repeatChance)) {
-      if (schedule.chance(reuseKeyChance)) await reuseKey(scene, orderRequests, key);
+      if (schedule.chance(reuseKeyChance)) await assertKeyReuseRefused(scene, orderRequests, key);
       return;
     }
     // The client may give up, but only if the undecided orders certainly were not placed.
     if (open.length > 0 && !open.some((part) => part.mayHaveHappened) && schedule.chance(abandonChance))
       return;
-    await clients.waitToRetry(schedule.pick(retriesMs) * (0.5 + schedule.random()));
+    await clients.waitToRetry(schedule.pick(batchRetryDelaysMs) * (0.5 + schedule.random()));
   }
 }
 
@@ -84,19 +84,23 @@ export async function orderBatch(
  * Sends a different request (a longer batch, a shorter one, or a single order) with the batch's idempotency key, and
  * asserts that the market refuses it.
  */
-async function reuseKey(
+async function assertKeyReuseRefused(
   { clients, reached }: BatchScene,
   orderRequests: readonly OrderRequest[],
   key: string,
 ): Promise<void> {
   const { schedule, ports } = clients;
   const [first] = orderRequests as [OrderRequest];
-  const others = [batch([...orderRequests, first]), batch(orderRequests.slice(0, -1)), order(first).request];
+  const others = [
+    batchRequest([...orderRequests, first]),
+    batchRequest(orderRequests.slice(0, -1)),
+    orderWrite(first).request,
+  ];
   const outcome = await clients.send(schedule.pick(ports), schedule.pick(others), key);
   if (outcome.kind !== "reply" || outcome.status >= 500) return;
   reached("a batch's key was used for something else, and refused");
   const { status, body } = outcome;
-  const isRefused = status === 422 || (status === 200 && refusesEach(body));
+  const isRefused = status === 422 || (status === 200 && refusesEachOrder(body));
   assert(isRefused, () => `another request under a batch's key was answered ${status} ${body}`);
 }
 
@@ -104,7 +108,7 @@ async function reuseKey(
  * Whether a 200 reply to a batch has an error for each order: a reused idempotency key, or a 5xx. The market answers
  * so, instead of with one 422, if the leader died before it had refused all the orders.
  */
-function refusesEach(body: string): boolean {
+function refusesEachOrder(body: string): boolean {
   return list(parseBody(body).data, "the batch's answer").every((answer) => {
     const { error } = fields(answer, "an answer of the batch");
     if (error === undefined) return false;
@@ -113,7 +117,7 @@ function refusesEach(body: string): boolean {
   });
 }
 
-function recordUnknown(clients: Clients, part: BatchOrder, start: number): void {
+function recordUnknownOutcome(clients: Clients, part: BatchOrder, start: number): void {
   if (part.outcome !== undefined) return;
   part.mayHaveHappened = true;
   clients.record({ ...part.asked, start, end: null, status: null });
@@ -130,14 +134,21 @@ function recordAnswers(scene: BatchScene, parts: readonly BatchOrder[], body: st
     if (error === undefined) {
       const { number } = parseOrder(data);
       const placed = { ...part.write.told(data), number };
-      if (recordOutcome(scene, part, number)) void findPosition(clients, part, placed, { start, end });
+      if (recordOutcome(scene, part, number))
+        void fetchAndRecordPosition(clients, part, placed, { start, end });
       continue;
     }
     const { reason, status } = parseRefusal(error, 0);
-    if (status === 504) recordUnknown(clients, part, start);
+    if (status === 504) recordUnknownOutcome(clients, part, start);
     if (status >= 500 || !recordOutcome(scene, part, reason)) continue;
     assert(status === 409, () => `an order of a batch was answered ${status} ${reason}`);
-    const operation = { ...part.asked, start, end, status, ...refusalOf(error, status, part.asked) };
+    const operation = {
+      ...part.asked,
+      start,
+      end,
+      status,
+      ...refusalHistoryFields(error, status, part.asked),
+    };
     clients.record(operation);
     clients.answered(operation);
   }
@@ -160,7 +171,7 @@ function recordOutcome({ reached }: BatchScene, part: BatchOrder, outcome: numbe
  * Fetches the log position of an order that a batch placed, and records the order in the history. Until the position is
  * known, the history lists the order with an unknown outcome.
  */
-async function findPosition(
+async function fetchAndRecordPosition(
   clients: Clients,
   { asked }: BatchOrder,
   placed: Partial<Operation> & { readonly number: number },
@@ -173,11 +184,11 @@ async function findPosition(
     const outcome = await clients.send(schedule.pick(ports), { method: "GET", url: `/orders/${number}` });
     if (outcome.kind === "reply" && outcome.status !== 503) {
       assert(outcome.status === 200, () => `order ${number} of a batch: ${outcome.status}`);
-      const operation = { ...asked, ...placed, ...times, status: 200, position: positionOf(outcome) };
+      const operation = { ...asked, ...placed, ...times, status: 200, position: replyPosition(outcome) };
       clients.record(operation);
       clients.answered(operation);
       return;
     }
-    await clients.waitToRetry(retryMs);
+    await clients.waitToRetry(positionQueryRetryMs);
   }
 }

@@ -7,11 +7,11 @@ import { parseOrder } from "../../../src/client/parse.ts";
 import { assert } from "../../../src/lib/assert.ts";
 import type { Operation, OrderedLine } from "../../check/history.ts";
 import { drawOrderRequest } from "../../sim/market/order-requests.ts";
-import { writeWithKey } from "../../sim/market/retried-write.ts";
+import { writeWithNewKey } from "../../sim/market/retried-write.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
-import { jsonRequest, linesOf, pricesOf, type Write } from "../../sim/market/writes.ts";
+import { jsonRequest, linePrice, verifiedLines, type Write } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
-import { batchSituations, orderBatch } from "./retried-batch.ts";
+import { batchSituations, sendBatchUntilDecided } from "./retried-batch.ts";
 
 const situations = [
   ...batchSituations,
@@ -31,7 +31,7 @@ const rememberedOrdersMax = 100;
  * Upper bounds for the number of orders in a batch. A large batch takes several log entries, so the leader may change
  * in the middle of it.
  */
-const batchSizes = [6, 30] as const;
+const batchSizeLimits = [6, 30] as const;
 
 /** An acknowledged order, as a history records it. */
 type PlacedOrder = Pick<Operation, "item" | "side" | "quantity" | "lines"> & {
@@ -46,14 +46,14 @@ export const simulation: Simulation<Situation> = {
     const placed: PlacedOrder[] = [];
     const cancel = (client: number): void => {
       if (placed.length === 0) return;
-      const write = cancellation(schedule.pick(placed));
+      const write = cancelOrderWrite(schedule.pick(placed));
       // Sometimes two clients cancel the same order at the same time, and one of them must be refused.
-      for (let i = schedule.chance(0.2) ? 2 : 1; i > 0; i--) void writeWithKey(clients, client, write);
+      for (let i = schedule.chance(0.2) ? 2 : 1; i > 0; i--) void writeWithNewKey(clients, client, write);
     };
     const sendBatch = (client: number): void => {
-      const length = schedule.between(2, schedule.pick(batchSizes));
+      const length = schedule.between(2, schedule.pick(batchSizeLimits));
       const orderRequests = Array.from({ length }, () => drawOrderRequest(schedule, clients.items));
-      void orderBatch(scene, client, orderRequests, clients.newKey());
+      void sendBatchUntilDecided(scene, client, orderRequests, clients.newIdempotencyKey());
     };
     return {
       actions: [
@@ -61,7 +61,7 @@ export const simulation: Simulation<Situation> = {
         { rank: 5, chance: 0.03, run: sendBatch },
       ],
       answered(operation) {
-        const situation = situationOf(operation);
+        const situation = situationReachedBy(operation);
         if (situation !== undefined) reached(situation);
       },
       takeOrder({ number, side = "buy", item, quantity, lines }) {
@@ -77,7 +77,7 @@ export const simulation: Simulation<Situation> = {
   },
 };
 
-function cancellation(placed: PlacedOrder): Write {
+function cancelOrderWrite(placed: PlacedOrder): Write {
   const request = (number: number): Request => jsonRequest("POST", `/orders/${number}/cancel`, {});
   return {
     asked: { op: "cancel", ...placed },
@@ -87,18 +87,18 @@ function cancellation(placed: PlacedOrder): Write {
       const cancelled = parseOrder(data);
       const { number, status } = cancelled;
       assert(number === placed.number && status === "cancelled", () => `order ${number} is ${status}`);
-      const lines = linesOf(cancelled);
-      return placed.lines === undefined ? priceOf(lines) : { lines };
+      const lines = verifiedLines(cancelled);
+      return placed.lines === undefined ? singleLinePrice(lines) : { lines };
     },
   };
 }
 
 /** The price of an order with one line. */
-function priceOf([only]: readonly OrderedLine[]): Pick<Operation, "value"> {
-  return { value: pricesOf(only) };
+function singleLinePrice([only]: readonly OrderedLine[]): Pick<Operation, "value"> {
+  return { value: linePrice(only) };
 }
 
-function situationOf({ op, status, reason, lines = [] }: Operation): Situation | undefined {
+function situationReachedBy({ op, status, reason, lines = [] }: Operation): Situation | undefined {
   const isDoubled = new Set(lines.map(({ item }) => item)).size < lines.length;
   if (op === "cancel") {
     if (status === 200)

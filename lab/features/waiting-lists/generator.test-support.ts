@@ -10,7 +10,7 @@ import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { holdId } from "../holds/generator.test-support.ts";
 import { placeCommand } from "../orders/generator.test-support.ts";
 
-const join: fc.Arbitrary<CommandOf<"join-waiting-list">> = fc
+const joinCommand: fc.Arbitrary<CommandOf<"join-waiting-list">> = fc
   .tuple(
     placeCommand,
     holdId,
@@ -23,18 +23,18 @@ const join: fc.Arbitrary<CommandOf<"join-waiting-list">> = fc
     return { kind: "join-waiting-list", id, item, quantity, customer, hold, ticks };
   });
 
-const leave: fc.Arbitrary<CommandOf<"leave-waiting-list">> = fc
+const leaveCommand: fc.Arbitrary<CommandOf<"leave-waiting-list">> = fc
   .tuple(requestId, holdId)
   .map(([id, hold]) => ({ kind: "leave-waiting-list", id, hold }));
 
-const offer: fc.Arbitrary<CommandOf<"make-offers">> = fc
+const makeOffersCommand: fc.Arbitrary<CommandOf<"make-offers">> = fc
   .array(fc.integer({ min: 1, max: 6 }).map(itemId), { minLength: 1, maxLength: 4 })
   .map((items) => ({ kind: "make-offers", items }));
 
 export const generator: CommandGenerator<typeof waitingLists> = {
-  "join-waiting-list": { weight: 9, arbitrary: join },
-  "leave-waiting-list": { weight: 1, arbitrary: leave },
-  "make-offers": { weight: 2, arbitrary: offer },
+  "join-waiting-list": { weight: 9, arbitrary: joinCommand },
+  "leave-waiting-list": { weight: 1, arbitrary: leaveCommand },
+  "make-offers": { weight: 2, arbitrary: makeOffersCommand },
   "set-offers": {
     weight: 1,
     arbitrary: fc

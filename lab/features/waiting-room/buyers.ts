@@ -4,14 +4,14 @@
  */
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Checkout } from "./checkout.ts";
-import type { Claim, Line, Place, Purchase } from "./model-recording.ts";
-import type { Regulars } from "./regulars.ts";
+import type { HoldOrOrder, Line, QueuePlace, UnitsRequest } from "./model-recording.ts";
+import type { RegularCustomers } from "./regulars.ts";
 import type { Storefront } from "./storefront.ts";
 
-export interface Shop {
+export interface SaleServices {
   readonly store: Storefront;
   readonly checkout: Checkout;
-  readonly regulars: Regulars;
+  readonly regulars: RegularCustomers;
 }
 
 /** How long an admitted buyer may buy, in seconds. This is the shortest period that a sale allows. */
@@ -21,17 +21,17 @@ const wantedItems = ["Sneaker-41", "Sneaker-42", "Pin", "Gift"] as const;
 const behaviours = ["patient", "patient", "patient", "greedy", "greedy", "leaves", "sleeps"] as const;
 const chances = { oversized: 0.3, swap: 0.4, cancel: 0.3, list: 0.3 } as const;
 /** After this many refusals an admitted buyer gives up. */
-const triesMax = 3;
+const purchaseAttemptsMax = 3;
 
 export class Buyer {
-  readonly #shop: Shop;
+  readonly #shop: SaleServices;
   readonly #store: Storefront;
   readonly #sale: string;
   readonly #customer: string;
   /** All tickets that the buyer has collected. */
   readonly #tickets: string[] = [];
 
-  constructor(shop: Shop, sale: string, customer: string) {
+  constructor(shop: SaleServices, sale: string, customer: string) {
     this.#shop = shop;
     this.#store = shop.store;
     this.#sale = sale;
@@ -39,107 +39,111 @@ export class Buyer {
   }
 
   /** Queues for the sale, and resolves to the buyer's last ticket. `earlier` is the buyer's ticket from an earlier sale. */
-  async queue(earlier: string | undefined): Promise<string> {
+  async queueAndBuy(earlier: string | undefined): Promise<string> {
     const { clients } = this.#store;
     const temper = clients.schedule.pick(behaviours);
-    if (earlier !== undefined) await this.#take({ ticket: earlier });
-    let place = await this.#visit(earlier);
-    if (temper === "greedy") await Promise.all(clients.ports.map((port) => this.#visit(undefined, port)));
+    if (earlier !== undefined) await this.#tryToTakeUnit({ ticket: earlier });
+    let place = await this.#pollQueue(earlier);
+    if (temper === "greedy") await Promise.all(clients.ports.map((port) => this.#pollQueue(undefined, port)));
     place = await this.#awaitTurn(place, temper);
     if (temper === "sleeps" && place.status === "admitted") {
-      await this.#store.pause(1_200 * admissionSeconds, 900 * admissionSeconds);
-      await this.#take({ ticket: place.ticket });
-      place = await this.#awaitTurn(await this.#visit(place.ticket), temper);
+      await this.#store.waitRandomTime(1_200 * admissionSeconds, 900 * admissionSeconds);
+      await this.#tryToTakeUnit({ ticket: place.ticket });
+      place = await this.#awaitTurn(await this.#pollQueue(place.ticket), temper);
     }
     if (place.status === "sold-out" && clients.schedule.chance(chances.list)) {
-      const offer = await this.#shop.regulars.wait(this.#customer, this.#line());
-      if (offer !== undefined) this.#complete(offer);
+      const offer = await this.#shop.regulars.joinWaitingList(this.#customer, this.#drawLine());
+      if (offer !== undefined) this.#startCheckout(offer);
     }
     if (place.status !== "admitted" || temper === "leaves") return place.ticket;
     await this.#buy(place.ticket);
     if (temper !== "greedy") return place.ticket;
-    await this.#take({ ticket: place.ticket });
+    await this.#tryToTakeUnit({ ticket: place.ticket });
     if (clients.isStopped) return place.ticket;
-    const again = await this.#awaitTurn(await this.#visit(undefined), "patient");
+    const again = await this.#awaitTurn(await this.#pollQueue(undefined), "patient");
     if (again.status !== "admitted") return again.ticket;
     // The buyer's tickets from before the purchase also have ranks that were admitted. The buyer tries to buy again
     // with one of them, which must fail.
-    await this.#take({ ticket: this.#tickets[Math.floor(this.#tickets.length / 3)] });
-    await this.#take({ ticket: again.ticket });
+    await this.#tryToTakeUnit({ ticket: this.#tickets[Math.floor(this.#tickets.length / 3)] });
+    await this.#tryToTakeUnit({ ticket: again.ticket });
     return again.ticket;
   }
 
-  async #awaitTurn(first: Place, temper: (typeof behaviours)[number]): Promise<Place> {
+  async #awaitTurn(first: QueuePlace, temper: (typeof behaviours)[number]): Promise<QueuePlace> {
     const { http, schedule } = this.#store.clients;
     let place = first;
     while (place.status === "waiting" || place.status === "missed") {
       if (temper === "leaves" && schedule.chance(0.3)) break;
       if (temper === "greedy" && schedule.chance(0.3)) await this.#jumpQueue(place.ticket);
       await http.wait(1_000 * place.retryIn);
-      place = await this.#visit(place.ticket);
+      place = await this.#pollQueue(place.ticket);
     }
     return place;
   }
 
   async #jumpQueue(ticket: string): Promise<void> {
     const { schedule } = this.#store.clients;
-    await schedule.pick([() => this.#visit(undefined), () => this.#take({ ticket }), () => this.#take({})])();
+    await schedule.pick([
+      () => this.#pollQueue(undefined),
+      () => this.#tryToTakeUnit({ ticket }),
+      () => this.#tryToTakeUnit({}),
+    ])();
   }
 
   async #buy(ticket: string): Promise<void> {
     const store = this.#store;
     const { schedule } = store.clients;
-    await store.pause(600);
+    await store.waitRandomTime(600);
     if (schedule.chance(chances.oversized))
-      await this.#take(
+      await this.#tryToTakeUnit(
         schedule.pick([
           { ticket, lines: [{ name: "Pin", quantity: 50 }] },
-          { ticket, lines: [{ ...this.#line(), quantity: 2 }] },
+          { ticket, lines: [{ ...this.#drawLine(), quantity: 2 }] },
           { ticket, customer: "friend" },
         ]),
       );
-    for (let i = 0; i < triesMax; i++) if (await this.#take({ ticket })) return;
+    for (let i = 0; i < purchaseAttemptsMax; i++) if (await this.#tryToTakeUnit({ ticket })) return;
   }
 
   /**
    * Tries to get a unit in one of three ways: by an order, by a hold, or by holding socks (which need no ticket) and
    * then changing that hold to the wanted item. Resolves to whether it succeeded.
    */
-  async #take(given: Partial<Claim>): Promise<boolean> {
+  async #tryToTakeUnit(given: Partial<UnitsRequest>): Promise<boolean> {
     const store = this.#store;
     const { schedule } = store.clients;
-    const claim = { customer: this.#customer, lines: [this.#line()], ...given };
+    const claim = { customer: this.#customer, lines: [this.#drawLine()], ...given };
     const how = schedule.pick(["order", "hold", "hold", "change"]);
     const socks = { customer: claim.customer, lines: [{ name: "Sock", quantity: 1 }] };
-    let { data } = await store.claim(
+    let { data } = await store.orderOrHold(
       how === "change" ? socks : claim,
       how === "order" ? undefined : schedule.between(1, 3),
     );
     if (data !== undefined && how === "change") ({ data } = await store.changeHold(data, claim));
     if (data === undefined) return false;
     if (how === "hold" && schedule.chance(chances.swap))
-      data = (await store.changeHold(data, { ticket: claim.ticket, lines: [this.#line()] })).data ?? data;
-    this.#complete(data);
+      data = (await store.changeHold(data, { ticket: claim.ticket, lines: [this.#drawLine()] })).data ?? data;
+    this.#startCheckout(data);
     return true;
   }
 
-  #complete(purchase: Purchase): void {
+  #startCheckout(purchase: HoldOrOrder): void {
     const { store, checkout } = this.#shop;
-    void store.run("checkout", async () => {
-      const order = purchase.status === "filled" ? purchase : await checkout.complete(purchase);
+    void store.runClient("checkout", async () => {
+      const order = purchase.status === "filled" ? purchase : await checkout.finishHold(purchase);
       if (order !== undefined && store.clients.schedule.chance(chances.cancel))
         await store.cancelLater(order);
     });
   }
 
-  #line(): Line {
+  #drawLine(): Line {
     return { name: this.#store.clients.schedule.pick(wantedItems), quantity: 1 };
   }
 
-  async #visit(ticket: string | undefined, port?: number): Promise<Place> {
+  async #pollQueue(ticket: string | undefined, port?: number): Promise<QueuePlace> {
     const body = { customer: this.#customer, ticket };
     const request = jsonRequest("POST", `/sales/${this.#sale}/queue`, body);
-    const call = await this.#store.ask("queue", { sale: this.#sale, ...body }, request, port);
+    const call = await this.#store.sendUntilAnswered("queue", { sale: this.#sale, ...body }, request, port);
     if (call.data === undefined) throw new Error(`a queue refused a buyer: ${JSON.stringify(call)}`);
     if (!this.#tickets.includes(call.data.ticket)) this.#tickets.push(call.data.ticket);
     return call.data;

@@ -8,12 +8,12 @@ import type { CommandOf } from "../../../src/app/schema.ts";
 import { position, ticks } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
-const name = fc.constantFrom("drop", "Drop", "late");
+const saleName = fc.constantFrom("drop", "Drop", "late");
 
-const create: fc.Arbitrary<CommandOf<"create-sale">> = fc
+const createSaleCommand: fc.Arbitrary<CommandOf<"create-sale">> = fc
   .tuple(
     requestId,
-    name,
+    saleName,
     fc.constantFrom("Äpfel", "Äpfel", "Lamp", "Nothing"),
     fc.boolean(),
     fc.boolean(),
@@ -28,11 +28,11 @@ const create: fc.Arbitrary<CommandOf<"create-sale">> = fc
     ...(presale && isLater && { pacing: "scarcest" as const }),
   }));
 
-const change: fc.Arbitrary<CommandOf<"change-sale">> = fc
-  .tuple(requestId, name, fc.constantFrom("running", "paused", "ended"))
+const changeSaleCommand: fc.Arbitrary<CommandOf<"change-sale">> = fc
+  .tuple(requestId, saleName, fc.constantFrom("running", "paused", "ended"))
   .map(([id, sale, state]) => ({ kind: "change-sale", id, name: sale, state }));
 
-const admit: fc.Arbitrary<CommandOf<"admit">> = fc
+const admitCommand: fc.Arbitrary<CommandOf<"admit">> = fc
   .tuple(fc.nat(2 ** 30), fc.nat(3), fc.boolean(), fc.nat(40))
   .map(([below, count, hasQueue, until]) => ({
     kind: "admit",
@@ -48,23 +48,23 @@ const admit: fc.Arbitrary<CommandOf<"admit">> = fc
     })),
   }));
 
-const reschedule: fc.Arbitrary<CommandOf<"reschedule-sale">> = fc
-  .tuple(requestId, name, fc.constantFrom(0, 1_900_000_000_000))
+const rescheduleSaleCommand: fc.Arbitrary<CommandOf<"reschedule-sale">> = fc
+  .tuple(requestId, saleName, fc.constantFrom(0, 1_900_000_000_000))
   .map(([id, sale, opensAt]) => ({ kind: "reschedule-sale", id, name: sale, opensAt }));
 
-const pace: fc.Arbitrary<CommandOf<"pace-sale">> = fc
-  .tuple(requestId, name, fc.constantFrom("scarcest", "total"))
+const paceSaleCommand: fc.Arbitrary<CommandOf<"pace-sale">> = fc
+  .tuple(requestId, saleName, fc.constantFrom("scarcest", "total"))
   .map(([id, sale, pacing]) => ({ kind: "pace-sale", id, name: sale, pacing }));
 
-const issue: fc.Arbitrary<CommandOf<"issue-admission">> = fc
-  .tuple(requestId, name, fc.nat(3))
+const issueAdmissionCommand: fc.Arbitrary<CommandOf<"issue-admission">> = fc
+  .tuple(requestId, saleName, fc.nat(3))
   .map(([id, sale, lot]) => ({ kind: "issue-admission", id, name: sale, nonce: [1, 2, 3, 4], lot }));
 
 export const generator: CommandGenerator<typeof sales> = {
-  "create-sale": { weight: 2, arbitrary: create },
-  "change-sale": { weight: 2, arbitrary: change },
-  "reschedule-sale": { weight: 1, arbitrary: reschedule },
-  "pace-sale": { weight: 1, arbitrary: pace },
-  "issue-admission": { weight: 2, arbitrary: issue },
-  admit: { weight: 2, arbitrary: admit },
+  "create-sale": { weight: 2, arbitrary: createSaleCommand },
+  "change-sale": { weight: 2, arbitrary: changeSaleCommand },
+  "reschedule-sale": { weight: 1, arbitrary: rescheduleSaleCommand },
+  "pace-sale": { weight: 1, arbitrary: paceSaleCommand },
+  "issue-admission": { weight: 2, arbitrary: issueAdmissionCommand },
+  admit: { weight: 2, arbitrary: admitCommand },
 };

@@ -5,19 +5,19 @@
  * nobody with a valid one may be refused as not admitted. The leader appends at most one `admit` command per tick, and
  * admits no more buyers than the free stock allows.
  */
-import { addedLines, demandOf, saleStocks, takesFrom } from "./model-goods.ts";
-import type { Judge, Market, Sale, Step } from "./model-market.ts";
+import { addedLines, saleStocks, unitsNeededByStock, usesAnyStock } from "./model-goods.ts";
+import type { Judge, LogStep, Sale, ScarceGoodsModel } from "./model-market.ts";
 import {
   assertRule,
-  type Claim,
-  callsOf,
+  callsOfKind,
   type FeedChange,
   type Line,
   type Recording,
+  type UnitsRequest,
 } from "./model-recording.ts";
-import { arrivalOf, secondOf, ticketsOf } from "./model-tickets.ts";
+import { arrivalSecondAt, arrivalSecondOfRank, collectTickets } from "./model-tickets.ts";
 
-const refusals = {
+const refusalSituations = {
   "no-ticket": "a sale refused a buyer without its ticket",
   "other-customer": "a sale refused another customer's ticket",
   waiting: "a sale refused a ticket that still waited",
@@ -26,7 +26,7 @@ const refusals = {
 } as const;
 
 export const admissionSituations = [
-  ...Object.values(refusals),
+  ...Object.values(refusalSituations),
   "an administrator took units of a sale",
   "an admission was used after a refusal",
   "an admission was used through another item",
@@ -34,33 +34,36 @@ export const admissionSituations = [
   "a hold was changed with the admission that it had used",
   "a customer was admitted a second time",
 ] as const;
-type CountSituation = (situation: (typeof admissionSituations)[number]) => void;
+type ReportSituation = (situation: (typeof admissionSituations)[number]) => void;
 
 /**
  * The model's verdict on a buyer's ticket: a reason to refuse it, or "admitted". "kept" means that the request changes
  * the hold for which the admission was already used. "unknown" means that no answer has shown the ticket's rank.
  */
-type Verdict = keyof typeof refusals | "admitted" | "kept" | "unknown";
+type TicketVerdict = keyof typeof refusalSituations | "admitted" | "kept" | "unknown";
 
 /** Using an admission also voids the customer's other tickets that were issued at least this long before that use. */
-const voidedAfterMs = 2_000;
+const ticketVoidMarginMs = 2_000;
 /** When the leader decides how many buyers to admit, its view of the free stock may be up to this many ticks old. */
 const leaderLagTicks = 15;
 
-function exceedsLimit(sale: Sale | undefined, lines: readonly Line[]): boolean {
-  const units = saleStocks.reduce((sum, stock) => sum + (demandOf(lines).get(stock) ?? 0), 0);
+function exceedsUnitsPerBuyer(sale: Sale | undefined, lines: readonly Line[]): boolean {
+  const units = saleStocks.reduce((sum, stock) => sum + (unitsNeededByStock(lines).get(stock) ?? 0), 0);
   return units > (sale?.shown.unitsPerBuyer ?? units);
 }
 
 export class AdmissionJudge implements Judge {
-  readonly #market: Market;
+  readonly #market: ScarceGoodsModel;
   readonly #recording: Recording;
-  readonly #reached: CountSituation;
-  readonly #tickets: ReturnType<typeof ticketsOf>;
+  readonly #reportSituation: ReportSituation;
+  readonly #tickets: ReturnType<typeof collectTickets>;
   /** Each customer's last use of an admission, keyed by sale name and customer. */
-  readonly #uses = new Map<string, { readonly hold: string | undefined; readonly validFrom: number }>();
+  readonly #lastAdmissionUses = new Map<
+    string,
+    { readonly hold: string | undefined; readonly validFrom: number }
+  >();
   /** The admissions that the shop issued directly for a presale, keyed by ticket. */
-  readonly #issued = new Map<
+  readonly #presaleAdmissions = new Map<
     string | undefined,
     { readonly sale: string; readonly tick: number; isUsed?: true }
   >();
@@ -68,37 +71,43 @@ export class AdmissionJudge implements Judge {
    * The tickets of admitted buyers whose purchase was refused for a reason other than admission, such as a lack of
    * stock.
    */
-  readonly #refused = new Set<string | undefined>();
+  readonly #refusedTickets = new Set<string | undefined>();
   /**
-   * Indexed by tick: the highest number of free units in all of the sale's stocks together. `#mostOfScarcest` has the
+   * Indexed by tick: the highest number of free units in all of the sale's stocks together. `#maxScarcestUnitsByTick` has the
    * same for the smallest non-empty stock.
    */
-  readonly #mostFree: number[] = [];
-  readonly #mostOfScarcest: number[] = [];
-  #admittedAtTick = -1;
+  readonly #maxFreeUnitsByTick: number[] = [];
+  readonly #maxScarcestUnitsByTick: number[] = [];
+  #lastAdmitTick = -1;
 
-  constructor(market: Market, recording: Recording, reached: CountSituation) {
+  constructor(market: ScarceGoodsModel, recording: Recording, reached: ReportSituation) {
     this.#market = market;
     this.#recording = recording;
-    this.#reached = reached;
-    this.#tickets = ticketsOf(recording);
+    this.#reportSituation = reached;
+    this.#tickets = collectTickets(recording);
   }
 
-  before(step: Step): void {
+  before(step: LogStep): void {
     const { sale, holds } = this.#market;
-    if (step.thresholds !== undefined) this.#checkPace(step);
-    for (const { asked, data } of callsOf(step.calls, "issue"))
-      if (data !== undefined) this.#issued.set(data.ticket, { sale: asked.sale, tick: this.#market.tick });
-    for (const call of callsOf(step.calls, "claim")) {
+    if (step.thresholds !== undefined) this.#checkAdmissionRate(step);
+    for (const { asked, data } of callsOfKind(step.calls, "issue"))
+      if (data !== undefined)
+        this.#presaleAdmissions.set(data.ticket, { sale: asked.sale, tick: this.#market.tick });
+    for (const call of callsOfKind(step.calls, "claim")) {
       const { asked, error } = call;
       if (error === undefined) continue;
       if (error.reason === "admission-limit")
-        assertRule(exceedsLimit(sale, asked.lines), "a sale refused units within its limit", call, sale);
+        assertRule(
+          exceedsUnitsPerBuyer(sale, asked.lines),
+          "a sale refused units within its limit",
+          call,
+          sale,
+        );
       const added = addedLines(asked.lines, holds.get(asked.hold ?? "")?.lines);
       const verdict =
-        sale !== undefined && takesFrom(added, saleStocks) ? this.#verdictOf(sale, asked) : "kept";
+        sale !== undefined && usesAnyStock(added, saleStocks) ? this.#judgeTicket(sale, asked) : "kept";
       if (error.reason !== "not-admitted") {
-        if (verdict === "admitted") this.#refused.add(asked.ticket);
+        if (verdict === "admitted") this.#refusedTickets.add(asked.ticket);
       } else if (verdict !== "unknown") {
         assertRule(
           verdict !== "admitted" && verdict !== "kept",
@@ -106,59 +115,70 @@ export class AdmissionJudge implements Judge {
           call,
           sale,
         );
-        this.#reached(refusals[verdict]);
+        this.#reportSituation(refusalSituations[verdict]);
       }
     }
   }
 
-  change(change: FeedChange, { time }: Step): void {
+  change(change: FeedChange, { time }: LogStep): void {
     const { sale } = this.#market;
-    const lines = this.#market.claimedBy(change);
-    if (sale === undefined || !takesFrom(lines, saleStocks)) return;
-    if (change.by !== undefined) return this.#reached("an administrator took units of a sale");
-    const claim = this.#claimOf(change);
-    const verdict = this.#verdictOf(sale, claim);
+    const lines = this.#market.unitsTakenByRequest(change);
+    if (sale === undefined || !usesAnyStock(lines, saleStocks)) return;
+    if (change.by !== undefined) return this.#reportSituation("an administrator took units of a sale");
+    const claim = this.#findRequestForChange(change);
+    const verdict = this.#judgeTicket(sale, claim);
     assertRule(
-      !(verdict in refusals),
+      !(verdict in refusalSituations),
       `a sale's units were taken without an admission (${verdict})`,
       claim,
       change,
       sale,
     );
-    assertRule(!exceedsLimit(sale, claim.lines), "an admission took more than the limit", claim, sale);
-    if (verdict === "kept") return this.#reached("a hold was changed with the admission that it had used");
-    const issued = this.#issued.get(claim.ticket);
-    if (issued !== undefined) return void this.#issued.set(claim.ticket, { ...issued, isUsed: true });
+    assertRule(
+      !exceedsUnitsPerBuyer(sale, claim.lines),
+      "an admission took more than the limit",
+      claim,
+      sale,
+    );
+    if (verdict === "kept")
+      return this.#reportSituation("a hold was changed with the admission that it had used");
+    const issued = this.#presaleAdmissions.get(claim.ticket);
+    if (issued !== undefined)
+      return void this.#presaleAdmissions.set(claim.ticket, { ...issued, isUsed: true });
     const key = `${sale.shown.name} ${claim.customer}`;
-    if (this.#uses.has(key)) this.#reached("a customer was admitted a second time");
-    if (this.#refused.has(claim.ticket)) this.#reached("an admission was used after a refusal");
-    if (claim.hold !== undefined) this.#reached("an admission was used to change a hold");
+    if (this.#lastAdmissionUses.has(key)) this.#reportSituation("a customer was admitted a second time");
+    if (this.#refusedTickets.has(claim.ticket))
+      this.#reportSituation("an admission was used after a refusal");
+    if (claim.hold !== undefined) this.#reportSituation("an admission was used to change a hold");
     if (lines.every(({ name }) => !saleStocks.includes(name)))
-      this.#reached("an admission was used through another item");
-    const arrival = arrivalOf(this.#tickets.get(claim.ticket)?.rank ?? 0);
-    const validFrom = Math.max(arrival + 1, secondOf(time - voidedAfterMs, sale.opensAt));
-    return void this.#uses.set(key, { hold: change.hold?.id, validFrom });
+      this.#reportSituation("an admission was used through another item");
+    const arrival = arrivalSecondOfRank(this.#tickets.get(claim.ticket)?.rank ?? 0);
+    const validFrom = Math.max(arrival + 1, arrivalSecondAt(time - ticketVoidMarginMs, sale.opensAt));
+    return void this.#lastAdmissionUses.set(key, { hold: change.hold?.id, validFrom });
   }
 
   after(): void {
     const { tick, free } = this.#market;
     const units = saleStocks.reduce((sum, stock) => sum + (free.get(stock) ?? 0), 0);
-    this.#mostFree[tick] = Math.max(this.#mostFree[tick] ?? 0, units);
+    this.#maxFreeUnitsByTick[tick] = Math.max(this.#maxFreeUnitsByTick[tick] ?? 0, units);
     const scarcest = Math.min(...saleStocks.map((stock) => free.get(stock) || units));
-    this.#mostOfScarcest[tick] = Math.max(this.#mostOfScarcest[tick] ?? 0, scarcest);
+    this.#maxScarcestUnitsByTick[tick] = Math.max(this.#maxScarcestUnitsByTick[tick] ?? 0, scarcest);
   }
 
-  #claimOf(change: FeedChange): Claim {
+  #findRequestForChange(change: FeedChange): UnitsRequest {
     const { kind, hold, order } = change;
-    const matches = (claim: Claim): boolean =>
+    const matches = (claim: UnitsRequest): boolean =>
       kind === "hold-changed" ? claim.hold === hold?.id : claim.reference === (order ?? hold)?.reference;
-    const call = callsOf(this.#recording.calls, "claim").find(({ asked }) => matches(asked));
+    const call = callsOfKind(this.#recording.calls, "claim").find(({ asked }) => matches(asked));
     assertRule(call !== undefined, "nobody asked for these units", change);
     return call.asked;
   }
 
-  #verdictOf({ shown: { name, admissionSeconds, pacing }, waves }: Sale, claim: Claim): Verdict {
-    const issued = this.#issued.get(claim.ticket);
+  #judgeTicket(
+    { shown: { name, admissionSeconds, pacing }, waves }: Sale,
+    claim: UnitsRequest,
+  ): TicketVerdict {
+    const issued = this.#presaleAdmissions.get(claim.ticket);
     if (issued?.sale === name)
       return issued.isUsed
         ? "used"
@@ -168,13 +188,13 @@ export class AdmissionJudge implements Judge {
     const { sale, customer, rank } = this.#tickets.get(claim.ticket) ?? {};
     if (sale !== name) return "no-ticket";
     if (customer !== claim.customer) return "other-customer";
-    const use = this.#uses.get(`${name} ${customer}`);
+    const use = this.#lastAdmissionUses.get(`${name} ${customer}`);
     const wave = waves.find(({ below }) => rank !== undefined && rank < below);
     const hasExpired = wave !== undefined && this.#market.tick - wave.tick > admissionSeconds;
     if (claim.hold !== undefined && claim.hold === use?.hold)
       return pacing === "scarcest" && hasExpired ? "used" : "kept";
     if (rank === undefined) return waves.length === 0 ? "waiting" : "unknown";
-    if (arrivalOf(rank) < (use?.validFrom ?? 0)) return "used";
+    if (arrivalSecondOfRank(rank) < (use?.validFrom ?? 0)) return "used";
     if (wave === undefined) return "waiting";
     return hasExpired ? "missed" : "admitted";
   }
@@ -184,13 +204,13 @@ export class AdmissionJudge implements Judge {
    * many again in each admission period, or double their number every half period. With `unitsPerBuyer`, it admits one
    * buyer per that many free units.
    */
-  #checkPace(step: Step): void {
+  #checkAdmissionRate(step: LogStep): void {
     const { tick, sale } = this.#market;
-    assertRule(tick > this.#admittedAtTick, "the waiting room added two commands in one tick", step);
-    this.#admittedAtTick = tick;
+    assertRule(tick > this.#lastAdmitTick, "the waiting room added two commands in one tick", step);
+    this.#lastAdmitTick = tick;
     const { count = 0 } = step.thresholds?.find((each) => each.sale === sale?.id) ?? {};
     if (sale === undefined || count === 0 || !this.#recording.hadTrueClocks) return;
-    const byTick = sale.shown.pacing === "scarcest" ? this.#mostOfScarcest : this.#mostFree;
+    const byTick = sale.shown.pacing === "scarcest" ? this.#maxScarcestUnitsByTick : this.#maxFreeUnitsByTick;
     const free = Math.max(...byTick.slice(Math.max(0, tick - leaderLagTicks)));
     const age = (step.time - sale.opensAt) / 1_000 / sale.shown.admissionSeconds;
     const { unitsPerBuyer } = sale.shown;

@@ -1,7 +1,7 @@
 /** The scarce goods of a simulated market. Their stocks are small, so that they are sold out most of the time. */
 import type { Line } from "./model-recording.ts";
 
-export interface Good {
+export interface ScarceItem {
   /** The initial stock. It is absent if the item has no stock of its own. */
   readonly quantity?: number;
   readonly uses?: Readonly<Record<string, number>>;
@@ -10,7 +10,7 @@ export interface Good {
   readonly maxPerCustomer?: number;
 }
 
-export const goods: Readonly<Record<string, Good>> = {
+export const scarceItems: Readonly<Record<string, ScarceItem>> = {
   "Sneaker-41": { quantity: 2, product: "Sneaker", maxPerCustomer: 2 },
   "Sneaker-42": { quantity: 2, product: "Sneaker", maxPerCustomer: 2 },
   Pin: { quantity: 2 },
@@ -35,22 +35,22 @@ export const saleListing = { items: ["Pin"], products: ["Sneaker"] } as const;
 export const saleStocks: readonly string[] = ["Sneaker-41", "Sneaker-42", "Pin"];
 
 /** The units that the lines take from each stock. */
-export function demandOf(lines: readonly Line[]): ReadonlyMap<string, number> {
+export function unitsNeededByStock(lines: readonly Line[]): ReadonlyMap<string, number> {
   const units = new Map<string, number>();
   for (const { name, quantity } of lines) {
-    for (const [stock, each] of Object.entries(goods[name]?.uses ?? { [name]: 1 }))
+    for (const [stock, each] of Object.entries(scarceItems[name]?.uses ?? { [name]: 1 }))
       units.set(stock, (units.get(stock) ?? 0) + each * quantity);
   }
   return units;
 }
 
-export const takesFrom = (lines: readonly Line[], stocks: Iterable<string>): boolean =>
-  [...stocks].some((stock) => demandOf(lines).has(stock));
+export const usesAnyStock = (lines: readonly Line[], stocks: Iterable<string>): boolean =>
+  [...stocks].some((stock) => unitsNeededByStock(lines).has(stock));
 
 export const competeForStock = (a: readonly Line[], b: readonly Line[]): boolean =>
-  takesFrom(a, demandOf(b).keys());
+  usesAnyStock(a, unitsNeededByStock(b).keys());
 
-export const unitsOf = (lines: readonly Line[], matches: (name: string) => boolean): number =>
+export const countMatchingUnits = (lines: readonly Line[], matches: (name: string) => boolean): number =>
   lines.reduce((sum, { name, quantity }) => sum + (matches(name) ? quantity : 0), 0);
 
 /**
@@ -59,5 +59,8 @@ export const unitsOf = (lines: readonly Line[], matches: (name: string) => boole
  */
 export const addedLines = (wanted: readonly Line[], held: readonly Line[] = []): readonly Line[] =>
   wanted
-    .map(({ name, quantity }) => ({ name, quantity: quantity - unitsOf(held, (other) => other === name) }))
+    .map(({ name, quantity }) => ({
+      name,
+      quantity: quantity - countMatchingUnits(held, (other) => other === name),
+    }))
     .filter(({ quantity }) => quantity > 0);

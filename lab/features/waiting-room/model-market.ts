@@ -2,24 +2,31 @@
  * Replays a recorded run in log order. It maintains a model of the scarce goods, and calls each feature's checker
  * (`Judge`) at every log position.
  */
-import { addedLines, demandOf, goods, saleStocks, takesFrom, unitsOf } from "./model-goods.ts";
+import {
+  addedLines,
+  countMatchingUnits,
+  saleStocks,
+  scarceItems,
+  unitsNeededByStock,
+  usesAnyStock,
+} from "./model-goods.ts";
 import type {
   Barrier,
   Call,
   FeedChange,
+  HoldOrOrder,
   Line,
-  ListEntry,
   LoggedCommand,
-  Purchase,
   Recording,
-  ShownSale,
+  SaleReply,
+  WaitingListEntry,
 } from "./model-recording.ts";
 
 /**
  * A group of queued buyers who are admitted together: those whose rank is less than `below`, and who are in no earlier
  * wave. Their admission lasts for the sale's admission period plus the rest of the current tick.
  */
-interface Wave {
+interface AdmissionWave {
   readonly below: number;
   readonly tick: number;
   readonly atMs: number;
@@ -29,34 +36,34 @@ export interface Sale {
   /** The log position at which the sale was created. */
   readonly id: number;
   opensAt: number;
-  readonly waves: Wave[];
+  readonly waves: AdmissionWave[];
   readonly barriers: Barrier[];
-  shown: ShownSale;
+  shown: SaleReply;
   hasQueue: boolean;
 }
 
 /** One log position: its command, the client calls that were answered at it, and its entries in the change feed. */
-export interface Step extends LoggedCommand {
+export interface LogStep extends LoggedCommand {
   readonly calls: readonly Call[];
   readonly changes: readonly FeedChange[];
 }
 
-/** A checker that `replay` calls at each log position. Each method throws if the market has broken a rule. */
+/** A checker that `replayRecording` calls at each log position. Each method throws if the market has broken a rule. */
 export interface Judge {
   /** Called before each command, while the model still has the state on which the market decided that command. */
-  before?(step: Step): void;
+  before?(step: LogStep): void;
   /** Called before each change is applied to the model. */
-  change?(change: FeedChange, step: Step): void;
-  after?(step: Step): void;
+  change?(change: FeedChange, step: LogStep): void;
+  after?(step: LogStep): void;
   end?(): void;
 }
 
-export class Market {
-  readonly free = new Map(Object.entries(goods).map(([name, { quantity = 0 }]) => [name, quantity]));
+export class ScarceGoodsModel {
+  readonly free = new Map(Object.entries(scarceItems).map(([name, { quantity = 0 }]) => [name, quantity]));
   /** All holds so far, each in its newest state. */
-  readonly holds = new Map<string, Purchase>();
+  readonly holds = new Map<string, HoldOrOrder>();
   /** The waiting-list entries, oldest first. */
-  readonly entries = new Map<string, ListEntry>();
+  readonly waitingListEntries = new Map<string, WaitingListEntry>();
   readonly sales = new Map<string, Sale>();
   /** The current sale, if any. */
   sale: Sale | undefined;
@@ -64,58 +71,58 @@ export class Market {
   readonly ticksMs: number[] = [];
   areOffersPaused = false;
   /** The log position at which each waiting-list entry's customer began to wait, keyed by the entry's id. */
-  readonly #ranks = new Map<string, number>();
-  readonly #orders = new Map<number, Purchase>();
-  readonly #retired = new Set<string>();
+  readonly #entryRanks = new Map<string, number>();
+  readonly #orders = new Map<number, HoldOrOrder>();
+  readonly #retiredItems = new Set<string>();
 
   get tick(): number {
     return this.ticksMs.length;
   }
 
   /** How many units of the item can be bought from the free stock. For a bundle, its scarcest component decides. */
-  available(name: string): number {
-    const each = [...demandOf([{ name, quantity: 1 }])];
+  availableUnits(name: string): number {
+    const each = [...unitsNeededByStock([{ name, quantity: 1 }])];
     return Math.min(...each.map(([stock, units]) => Math.floor((this.free.get(stock) ?? 0) / units)));
   }
 
   hasStock(lines: readonly Line[]): boolean {
-    return [...demandOf(lines)].every(([stock, units]) => units <= (this.free.get(stock) ?? 0));
+    return [...unitsNeededByStock(lines)].every(([stock, units]) => units <= (this.free.get(stock) ?? 0));
   }
 
   /**
    * Whether the customer may buy these lines: no item is retired, and no purchase limit is exceeded. Stock is not
    * checked.
    */
-  allows(lines: readonly Line[], customer: string | undefined): boolean {
+  customerMayBuy(lines: readonly Line[], customer: string | undefined): boolean {
     return lines.every(({ name }) => {
-      const { product, maxPerCustomer } = goods[name] ?? {};
-      if (this.#retired.has(name)) return false;
+      const { product, maxPerCustomer } = scarceItems[name] ?? {};
+      if (this.#retiredItems.has(name)) return false;
       if (maxPerCustomer === undefined) return true;
       const owned = [...this.holds.values(), ...this.#orders.values()]
         .filter((each) => each.customer === customer && ["active", "filled"].includes(each.status))
         .flatMap((each) => each.lines);
-      const counts = (other: string): boolean => (goods[other]?.product ?? other) === (product ?? name);
-      return unitsOf([...owned, ...lines], counts) <= maxPerCustomer;
+      const counts = (other: string): boolean => (scarceItems[other]?.product ?? other) === (product ?? name);
+      return countMatchingUnits([...owned, ...lines], counts) <= maxPerCustomer;
     });
   }
 
-  fits(lines: readonly Line[], customer: string | undefined): boolean {
-    return this.hasStock(lines) && this.allows(lines, customer);
+  canSell(lines: readonly Line[], customer: string | undefined): boolean {
+    return this.hasStock(lines) && this.customerMayBuy(lines, customer);
   }
 
   /**
    * Whether these lines need stock that is reserved for a sale, because the sale has buyers in its queue or is paused.
    */
-  isQueuedFor(lines: readonly Line[]): boolean {
+  isReservedForSale(lines: readonly Line[]): boolean {
     const { sale } = this;
-    return (sale?.hasQueue === true || sale?.shown.status === "paused") && takesFrom(lines, saleStocks);
+    return (sale?.hasQueue === true || sale?.shown.status === "paused") && usesAnyStock(lines, saleStocks);
   }
 
   /**
    * Returns the units that this change takes from the free stock for a client's order or hold request. Waiting-list
    * offers and late payments do not count.
    */
-  claimedBy({ kind, hold, order }: FeedChange): readonly Line[] {
+  unitsTakenByRequest({ kind, hold, order }: FeedChange): readonly Line[] {
     if (kind === "order-placed" && order?.hold === undefined) return order?.lines ?? [];
     const isClaim = hold !== undefined && (kind === "hold-made" || kind === "hold-changed");
     return isClaim ? addedLines(hold.lines, this.holds.get(hold.id)?.lines) : [];
@@ -142,12 +149,13 @@ export class Market {
     const { kind, stock, hold, order, sale, item } = change;
     for (const { id, quantity } of stock) {
       const name = names[id - 1] ?? "";
-      if (goods[name]?.quantity !== undefined) this.free.set(name, (this.free.get(name) ?? 0) + quantity);
+      if (scarceItems[name]?.quantity !== undefined)
+        this.free.set(name, (this.free.get(name) ?? 0) + quantity);
     }
     if (hold !== undefined) this.holds.set(hold.id, hold);
     if (kind === "order-cancelled") this.#orders.delete(order?.number ?? -1);
     else if (order?.customer !== undefined) this.#orders.set(order.number, { ...order, status: "filled" });
-    if (item !== undefined) this.#retired[item.retired === true ? "add" : "delete"](item.name);
+    if (item !== undefined) this.#retiredItems[item.retired === true ? "add" : "delete"](item.name);
     if (sale !== undefined) this.#applySale(sale, change.position);
   }
 
@@ -155,19 +163,21 @@ export class Market {
    * Applies a change to the model's waiting lists. If an offer is withdrawn and its customer is put back on the list,
    * the new entry keeps the place of the original one.
    */
-  applyToLists({ kind, entry, hold, offers, position }: FeedChange, { changes }: Step): void {
+  applyToWaitingLists({ kind, entry, hold, offers, position }: FeedChange, { changes }: LogStep): void {
     this.areOffersPaused = offers?.paused ?? this.areOffersPaused;
-    if (entry === undefined || kind === "waiting-list-left") this.entries.delete((entry ?? hold)?.id ?? "");
-    else this.entries.set(entry.id, entry);
+    if (entry === undefined || kind === "waiting-list-left")
+      this.waitingListEntries.delete((entry ?? hold)?.id ?? "");
+    else this.waitingListEntries.set(entry.id, entry);
     if (entry === undefined || kind !== "waiting-list-joined") return;
     const withdrawn = changes.find((each) => each.kind === "hold-ended")?.hold;
-    const rank = this.#ranks.get(withdrawn?.id ?? "") ?? position;
-    this.#ranks.set(entry.id, rank);
-    for (const [id, other] of [...this.entries])
-      if ((this.#ranks.get(id) ?? 0) > rank && this.entries.delete(id)) this.entries.set(id, other);
+    const rank = this.#entryRanks.get(withdrawn?.id ?? "") ?? position;
+    this.#entryRanks.set(entry.id, rank);
+    for (const [id, other] of [...this.waitingListEntries])
+      if ((this.#entryRanks.get(id) ?? 0) > rank && this.waitingListEntries.delete(id))
+        this.waitingListEntries.set(id, other);
   }
 
-  #applySale(shown: ShownSale, id: number): void {
+  #applySale(shown: SaleReply, id: number): void {
     const { name, opensAt, status } = shown;
     const sale = this.sales.get(name) ?? {
       id,
@@ -184,9 +194,9 @@ export class Market {
   }
 }
 
-export function replay(
+export function replayRecording(
   { names, calls, feed, log }: Recording,
-  market: Market,
+  market: ScarceGoodsModel,
   judges: readonly Judge[],
 ): void {
   const callsAt = Map.groupBy(calls, ({ position }) => position);
@@ -199,7 +209,7 @@ export function replay(
     for (const change of step.changes) {
       for (const judge of judges) judge.change?.(change, step);
       market.applyChange(change, names);
-      market.applyToLists(change, step);
+      market.applyToWaitingLists(change, step);
     }
     for (const judge of judges) judge.after?.(step);
   }

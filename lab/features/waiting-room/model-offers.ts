@@ -6,15 +6,15 @@
  * unless a sale has a queue for them. No buyer may overtake an entry, and the market may withhold a free unit only for
  * an entry.
  */
-import { competeForStock, takesFrom, unitsOf } from "./model-goods.ts";
-import type { Judge, Market, Step } from "./model-market.ts";
+import { competeForStock, countMatchingUnits, usesAnyStock } from "./model-goods.ts";
+import type { Judge, LogStep, ScarceGoodsModel } from "./model-market.ts";
 import {
   assertRule,
-  callsOf,
+  callsOfKind,
   type FeedChange,
   type Line,
-  type ListEntry,
   type Recording,
+  type WaitingListEntry,
 } from "./model-recording.ts";
 
 export const offerSituations = [
@@ -28,7 +28,7 @@ export const offerSituations = [
   "freed units went to a sale's queue instead of an entry",
   "a customer left a waiting list",
 ] as const;
-type CountSituation = (situation: (typeof offerSituations)[number]) => void;
+type ReportSituation = (situation: (typeof offerSituations)[number]) => void;
 
 /** Once the faults have ended, a waiting-list entry that can be served must get its offer within this many ticks. */
 export const offerWithinTicks = 3;
@@ -37,102 +37,112 @@ export const offerWithinTicks = 3;
  * Returns the waiting-list entries that need some of the same stock as `lines`, and that could be served now. The
  * oldest comes first.
  */
-export const satisfiableCompetingEntries = (market: Market, lines: readonly Line[]): readonly ListEntry[] =>
-  [...market.entries.values()].filter(
-    (entry) => competeForStock([entry], lines) && market.fits([entry], entry.customer),
+export const satisfiableCompetingEntries = (
+  market: ScarceGoodsModel,
+  lines: readonly Line[],
+): readonly WaitingListEntry[] =>
+  [...market.waitingListEntries.values()].filter(
+    (entry) => competeForStock([entry], lines) && market.canSell([entry], entry.customer),
   );
 
 /** Returns the first waiting-list entry that could no longer be served if `lines` were sold first. */
-export const firstOvertakenEntry = (market: Market, lines: readonly Line[], entries: readonly ListEntry[]) =>
-  entries.find((entry) => market.hasStock(lines) && !market.hasStock([...lines, entry]));
+export const firstOvertakenEntry = (
+  market: ScarceGoodsModel,
+  lines: readonly Line[],
+  entries: readonly WaitingListEntry[],
+) => entries.find((entry) => market.hasStock(lines) && !market.hasStock([...lines, entry]));
 
 export class OfferJudge implements Judge {
-  readonly #market: Market;
-  readonly #names: readonly string[];
-  readonly #reached: CountSituation;
+  readonly #market: ScarceGoodsModel;
+  readonly #itemNames: readonly string[];
+  readonly #reportSituation: ReportSituation;
   /** For each waiting-list entry that could be served but has no offer yet, the tick since which that is so. */
-  #dueSince = new Map<ListEntry, number>();
+  #offerDueSinceTick = new Map<WaitingListEntry, number>();
 
-  constructor(market: Market, { names }: Recording, reached: CountSituation) {
+  constructor(market: ScarceGoodsModel, { names }: Recording, reached: ReportSituation) {
     this.#market = market;
-    this.#names = names;
-    this.#reached = reached;
+    this.#itemNames = names;
+    this.#reportSituation = reached;
   }
 
-  before({ calls, changes }: Step): void {
+  before({ calls, changes }: LogStep): void {
     const market = this.#market;
-    this.#checkPurchase(changes);
-    for (const call of callsOf(calls, "claim")) {
+    this.#checkPurchaseLowersEntry(changes);
+    for (const call of callsOfKind(calls, "claim")) {
       const { asked, error } = call;
       if (error?.reason !== "insufficient-stock" || asked.hold !== undefined || !market.hasStock(asked.lines))
         continue;
-      assertRule(this.#dueRivals(asked.lines).length > 0, "units were withheld for nobody", call);
-      this.#reached("units were withheld for an entry");
+      assertRule(
+        this.#competingEntriesDueOffer(asked.lines).length > 0,
+        "units were withheld for nobody",
+        call,
+      );
+      this.#reportSituation("units were withheld for an entry");
     }
-    for (const call of callsOf(calls, "join")) {
+    for (const call of callsOfKind(calls, "join")) {
       const isAvailable = market.hasStock([call.asked]);
       if (call.error?.reason === "item-available")
         assertRule(isAvailable, "a sold-out item had no waiting list", call);
     }
   }
 
-  change(change: FeedChange, step: Step): void {
+  change(change: FeedChange, step: LogStep): void {
     const market = this.#market;
     const { kind, entry } = change;
-    const claimed = market.claimedBy(change);
-    const passed = firstOvertakenEntry(market, claimed, this.#dueRivals(claimed));
+    const claimed = market.unitsTakenByRequest(change);
+    const passed = firstOvertakenEntry(market, claimed, this.#competingEntriesDueOffer(claimed));
     assertRule(passed === undefined, "a buyer overtook the waiting list", passed, change);
     const isAllowed =
-      kind === "hold-changed" || market.allows(claimed, (change.hold ?? change.order)?.customer);
+      kind === "hold-changed" || market.customerMayBuy(claimed, (change.hold ?? change.order)?.customer);
     assertRule(isAllowed, "a purchase is beyond its customer's limit, with their offers", change);
     if (kind === "hold-offered") this.#checkOffer(change, step);
-    if (kind === "waiting-list-left") this.#reached("a customer left a waiting list");
+    if (kind === "waiting-list-left") this.#reportSituation("a customer left a waiting list");
     if (kind !== "waiting-list-joined") return;
-    const earlier = [...market.entries.values()].find(
+    const earlier = [...market.waitingListEntries.values()].find(
       ({ name, customer }) => name === entry?.name && customer === entry.customer,
     );
     assertRule(earlier === undefined, "a customer is twice on one waiting list", earlier, change);
   }
 
-  after(step: Step): void {
+  after(step: LogStep): void {
     const market = this.#market;
     if (step.changes.length === 0 && step.thresholds === undefined) return;
-    this.#checkWithdrawal(step.changes);
-    const freed = this.#freedBy(step);
-    const dueSince = new Map<ListEntry, number>();
-    for (const entry of market.entries.values()) {
-      if (market.areOffersPaused || !market.fits([entry], entry.customer)) continue;
-      const isFreed = takesFrom([entry], freed);
-      if (market.isQueuedFor([entry])) {
-        if (isFreed) this.#reached("freed units went to a sale's queue instead of an entry");
+    this.#checkWithdrawnOffer(step.changes);
+    const freed = this.#stocksFreedBy(step);
+    const dueSince = new Map<WaitingListEntry, number>();
+    for (const entry of market.waitingListEntries.values()) {
+      if (market.areOffersPaused || !market.canSell([entry], entry.customer)) continue;
+      const isFreed = usesAnyStock([entry], freed);
+      if (market.isReservedForSale([entry])) {
+        if (isFreed) this.#reportSituation("freed units went to a sale's queue instead of an entry");
         continue;
       }
       assertRule(!isFreed, "a command freed units for an entry, and made no offer", entry, step);
-      dueSince.set(entry, this.#dueSince.get(entry) ?? market.tick);
+      dueSince.set(entry, this.#offerDueSinceTick.get(entry) ?? market.tick);
     }
-    this.#dueSince = dueSince;
+    this.#offerDueSinceTick = dueSince;
   }
 
   end(): void {
-    for (const [entry, tick] of this.#dueSince)
+    for (const [entry, tick] of this.#offerDueSinceTick)
       assertRule(this.#market.tick - tick < offerWithinTicks, "an entry that fits gets no offer", entry);
   }
 
-  #checkPurchase(changes: readonly FeedChange[]): void {
+  #checkPurchaseLowersEntry(changes: readonly FeedChange[]): void {
     const { customer, lines = [] } = changes.find(({ kind }) => kind === "order-placed")?.order ?? {};
-    for (const entry of this.#market.entries.values()) {
+    for (const entry of this.#market.waitingListEntries.values()) {
       if (entry.customer !== customer) continue;
-      const left = Math.max(0, entry.quantity - unitsOf(lines, (name) => name === entry.name));
+      const left = Math.max(0, entry.quantity - countMatchingUnits(lines, (name) => name === entry.name));
       const change = changes.find((each) => each.entry?.id === entry.id);
       const awaited = change?.kind === "waiting-list-left" ? 0 : (change?.entry ?? entry).quantity;
       assertRule(awaited === left, "an entry was not lowered by the units bought", entry, changes);
     }
   }
 
-  #checkWithdrawal(changes: readonly FeedChange[]): void {
+  #checkWithdrawnOffer(changes: readonly FeedChange[]): void {
     const { offer, customer } = changes.find(({ kind }) => kind === "hold-ended")?.hold ?? {};
     if (offer !== true || !changes.some(({ kind }) => kind === "units-written-off")) return;
-    const entries = [...this.#market.entries.values(), ...changes.map(({ entry }) => entry)];
+    const entries = [...this.#market.waitingListEntries.values(), ...changes.map(({ entry }) => entry)];
     assertRule(
       entries.some((entry) => entry?.customer === customer),
       "a write-off cost a customer their place",
@@ -140,9 +150,9 @@ export class OfferJudge implements Judge {
     );
   }
 
-  #dueRivals(lines: readonly Line[]): readonly ListEntry[] {
+  #competingEntriesDueOffer(lines: readonly Line[]): readonly WaitingListEntry[] {
     return satisfiableCompetingEntries(this.#market, lines).filter(
-      (entry) => !this.#market.isQueuedFor([entry]),
+      (entry) => !this.#market.isReservedForSale([entry]),
     );
   }
 
@@ -150,17 +160,17 @@ export class OfferJudge implements Judge {
    * Returns the names of the items whose free units this command has increased, before subtracting the offers that it
    * made.
    */
-  #freedBy({ changes }: Step): readonly string[] {
+  #stocksFreedBy({ changes }: LogStep): readonly string[] {
     const movements = changes.flatMap(({ kind, stock }) => (kind === "hold-offered" ? [] : stock));
-    return [...Map.groupBy(movements, ({ id }) => this.#names[id - 1] ?? "")]
+    return [...Map.groupBy(movements, ({ id }) => this.#itemNames[id - 1] ?? "")]
       .filter(([, own]) => own.reduce((sum, { quantity }) => sum + quantity, 0) > 0)
       .map(([name]) => name);
   }
 
-  #checkOffer(change: FeedChange, step: Step): void {
+  #checkOffer(change: FeedChange, step: LogStep): void {
     const market = this.#market;
     const { id = "", customer, lines: [line, ...others] = [] } = change.hold ?? {};
-    const entry = market.entries.get(id);
+    const entry = market.waitingListEntries.get(id);
     const isAsked =
       entry?.customer === customer && entry?.name === line?.name && entry?.quantity === line?.quantity;
     assertRule(
@@ -169,24 +179,32 @@ export class OfferJudge implements Judge {
       entry,
       change,
     );
-    assertRule(market.fits([entry], customer), "an offer is beyond the stock or a limit", change);
-    assertRule(!market.isQueuedFor([entry]), "an offer took units from a sale's queue", change, market.sale);
+    assertRule(market.canSell([entry], customer), "an offer is beyond the stock or a limit", change);
+    assertRule(
+      !market.isReservedForSale([entry]),
+      "an offer took units from a sale's queue",
+      change,
+      market.sale,
+    );
     assertRule(!market.areOffersPaused, "an offer was made during a pause", change);
-    const [first] = this.#dueRivals([entry]);
+    const [first] = this.#competingEntriesDueOffer([entry]);
     assertRule(first === entry, "an offer passed over an older entry that fits", first, change);
-    for (const situation of this.#situationsOf(entry, step)) this.#reached(situation);
+    for (const situation of this.#situationsReachedByOffer(entry, step)) this.#reportSituation(situation);
   }
 
-  *#situationsOf(entry: ListEntry, step: Step): Iterable<Parameters<CountSituation>[0]> {
+  *#situationsReachedByOffer(
+    entry: WaitingListEntry,
+    step: LogStep,
+  ): Iterable<Parameters<ReportSituation>[0]> {
     const market = this.#market;
-    const isFreed = takesFrom([entry], this.#freedBy(step));
+    const isFreed = usesAnyStock([entry], this.#stocksFreedBy(step));
     yield isFreed
       ? "an offer was made by the command that freed its units"
       : "an offer was made by a later tick";
     if (step.changes.some(({ kind, hold }) => kind === "hold-ended" && hold?.offer === true))
       yield "an offer went on to the next entry";
-    if (!takesFrom([entry], [entry.name])) yield "an offer took from a shared quota";
-    for (const older of market.entries.values()) {
+    if (!usesAnyStock([entry], [entry.name])) yield "an offer took from a shared quota";
+    for (const older of market.waitingListEntries.values()) {
       if (older === entry) return;
       if (!competeForStock([older], [entry])) continue;
       yield market.hasStock([older])

@@ -6,9 +6,15 @@
  * only after a missed admission. No buyer may be admitted during a long polling pause that the queue told them to make.
  */
 import { createHmac, hash } from "node:crypto";
-import type { Judge, Market, Sale } from "./model-market.ts";
-import { assertRule, type CallOf, callsOf, type Recording } from "./model-recording.ts";
-import { arrivalOf, lotteryNumberCount, secondOf, type Ticket, ticketsOf } from "./model-tickets.ts";
+import type { Judge, Sale, ScarceGoodsModel } from "./model-market.ts";
+import { assertRule, type CallOf, callsOfKind, type Recording } from "./model-recording.ts";
+import {
+  arrivalSecondAt,
+  arrivalSecondOfRank,
+  collectTickets,
+  lotteryNumberCount,
+  type Ticket,
+} from "./model-tickets.ts";
 
 export const queueSituations = [
   "a buyer drew a place before the opening",
@@ -18,8 +24,8 @@ export const queueSituations = [
   "a buyer was told that a sale is sold out",
   "a ticket of another sale was brought to a queue",
 ] as const;
-type CountSituation = (situation: (typeof queueSituations)[number]) => void;
-type Visit = CallOf<"queue">;
+type ReportSituation = (situation: (typeof queueSituations)[number]) => void;
+type QueueVisit = CallOf<"queue">;
 
 /**
  * By how many seconds a front-end may misjudge a buyer's arrival time, since it only estimates the market's clock. The
@@ -28,23 +34,23 @@ type Visit = CallOf<"queue">;
 const arrivalErrorSeconds = 2;
 const lateBuyersMin = 5;
 
-const lotOf = (seed: string, customer: string): number =>
+const lotteryNumber = (seed: string, customer: string): number =>
   Number.parseInt(createHmac("sha256", seed).update(customer).digest("hex").slice(0, 7), 16);
 
-export function queueJudge(market: Market, recording: Recording, reached: CountSituation): Judge {
+export function queueJudge(market: ScarceGoodsModel, recording: Recording, reached: ReportSituation): Judge {
   return {
     end() {
-      const tickets = ticketsOf(recording);
+      const tickets = collectTickets(recording);
       for (const [name, sale] of market.sales) {
-        const visits = callsOf(recording.calls, "queue").filter(({ asked }) => asked.sale === name);
-        const seed = seedOf(sale, recording);
+        const visits = callsOfKind(recording.calls, "queue").filter(({ asked }) => asked.sale === name);
+        const seed = verifyRevealedSeed(sale, recording);
         for (const visit of visits) {
           const brought = tickets.get(visit.asked.ticket);
           if (brought !== undefined && brought.sale !== name)
             reached("a ticket of another sale was brought to a queue");
           checkVisit(market, sale, visit, brought?.sale === name ? brought : undefined, reached);
-          checkPause(sale, visit, reached);
-          const lot = lotOf(seed, visit.asked.customer);
+          checkPollingPause(sale, visit, reached);
+          const lot = lotteryNumber(seed, visit.asked.customer);
           assertRule(
             (visit.data?.rank ?? lot) % lotteryNumberCount === lot,
             "a rank does not follow from the seed",
@@ -62,8 +68,8 @@ export function queueJudge(market: Market, recording: Recording, reached: CountS
  * Returns the lottery seed that the sale revealed. Checks that the seed matches the hash published at the start, and
  * that it stayed secret until the opening.
  */
-function seedOf({ shown, opensAt }: Sale, { calls, log }: Recording): string {
-  const answers = callsOf(calls, "sale").filter(({ data }) => data?.name === shown.name);
+function verifyRevealedSeed({ shown, opensAt }: Sale, { calls, log }: Recording): string {
+  const answers = callsOfKind(calls, "sale").filter(({ data }) => data?.name === shown.name);
   const seed = answers.findLast(({ data }) => data?.seed !== undefined)?.data?.seed;
   assertRule(seed !== undefined, "a sale's seed was never published", shown);
   for (const answer of answers) {
@@ -76,11 +82,11 @@ function seedOf({ shown, opensAt }: Sale, { calls, log }: Recording): string {
 }
 
 function checkVisit(
-  market: Market,
+  market: ScarceGoodsModel,
   sale: Sale,
-  visit: Visit,
+  visit: QueueVisit,
   brought: Ticket | undefined,
-  reached: CountSituation,
+  reached: ReportSituation,
 ): void {
   const { data, end } = visit;
   assertRule(data !== undefined, "a queue refused a buyer", visit);
@@ -108,7 +114,7 @@ function checkVisit(
  * period must end before the buyer is admitted. Before the sale opens, it must end before anybody is admitted, because
  * its length would otherwise reveal the buyer's lottery number.
  */
-function checkPause(sale: Sale, visit: Visit, reached: CountSituation): void {
+function checkPollingPause(sale: Sale, visit: QueueVisit, reached: ReportSituation): void {
   const { rank = 0, retryIn = 0 } = visit.data ?? {};
   const turn = sale.waves.find(({ below }) => rank < below);
   if (turn === undefined || retryIn <= sale.shown.admissionSeconds / 4) return;
@@ -127,26 +133,26 @@ function checkPause(sale: Sale, visit: Visit, reached: CountSituation): void {
  */
 function checkArrivals(
   sale: Sale,
-  visits: readonly Visit[],
+  visits: readonly QueueVisit[],
   recording: Recording,
-  reached: CountSituation,
+  reached: ReportSituation,
 ): void {
-  const tickets = ticketsOf(recording);
+  const tickets = collectTickets(recording);
   const secondAt = (ms: number): number =>
-    secondOf(recording.log.findLast(({ atMs }) => atMs <= ms)?.time ?? 0, sale.opensAt);
-  const late: Visit[] = [];
-  const misplaced: Visit[] = [];
+    arrivalSecondAt(recording.log.findLast(({ atMs }) => atMs <= ms)?.time ?? 0, sale.opensAt);
+  const late: QueueVisit[] = [];
+  const misplaced: QueueVisit[] = [];
   for (const visit of visits) {
     const { asked, data, start } = visit;
     const { rank } = tickets.get(data?.ticket) ?? {};
     if (rank === undefined || asked.ticket !== undefined) continue;
     if (data?.sale === "scheduled") {
-      assertRule(arrivalOf(rank) === 0, "an early buyer was not in the draw", rank, visit);
+      assertRule(arrivalSecondOfRank(rank) === 0, "an early buyer was not in the draw", rank, visit);
       reached("a buyer drew a place before the opening");
     } else if (secondAt(start) > arrivalErrorSeconds) {
       reached("a buyer came after the opening");
       late.push(visit);
-      if (arrivalOf(rank) < secondAt(start) - arrivalErrorSeconds) misplaced.push(visit);
+      if (arrivalSecondOfRank(rank) < secondAt(start) - arrivalErrorSeconds) misplaced.push(visit);
     }
   }
   const isFair = late.length < lateBuyersMin || 2 * misplaced.length < late.length;

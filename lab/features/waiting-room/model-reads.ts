@@ -2,19 +2,19 @@
  * Checks reads of the scarce goods. A read must show the stock at the log position in its reply. If any client had seen
  * a later position before the read began, it must also match the stock at that position.
  */
-import { goods } from "./model-goods.ts";
-import type { Judge, Market } from "./model-market.ts";
-import { assertRule, callsOf, type Recording } from "./model-recording.ts";
+import { scarceItems } from "./model-goods.ts";
+import type { Judge, ScarceGoodsModel } from "./model-market.ts";
+import { assertRule, callsOfKind, type Recording } from "./model-recording.ts";
 
-export function readJudge(market: Market, { calls }: Recording): Judge {
+export function readJudge(market: ScarceGoodsModel, { calls }: Recording): Judge {
   /** For each item, the positions at which its available quantity changed, with the new quantity. */
   const pasts = new Map(
-    Object.keys(goods).map((name) => [name, [{ position: 0, units: market.available(name) }]]),
+    Object.keys(scarceItems).map((name) => [name, [{ position: 0, units: market.availableUnits(name) }]]),
   );
   return {
     after({ position, changes }) {
       for (const [name, past] of changes.length === 0 ? [] : pasts) {
-        const units = market.available(name);
+        const units = market.availableUnits(name);
         if (units !== past.at(-1)?.units) past.push({ position, units });
       }
     },
@@ -25,7 +25,7 @@ export function readJudge(market: Market, { calls }: Recording): Judge {
         newest = Math.max(newest, position);
         return { end, position: newest };
       });
-      for (const read of callsOf(calls, "read")) {
+      for (const read of callsOfKind(calls, "read")) {
         const { asked, data, start, position = 0 } = read;
         const floor = seen.findLast(({ end }) => end <= start)?.position ?? 0;
         for (const at of [position, Math.max(position, floor)]) {

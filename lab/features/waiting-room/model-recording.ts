@@ -11,7 +11,7 @@ export interface Line {
 }
 
 /** A hold or an order, as the API shows it. Only an order has a `number`. */
-export interface Purchase {
+export interface HoldOrOrder {
   readonly id: string;
   readonly number: number;
   readonly status: string;
@@ -25,12 +25,12 @@ export interface Purchase {
   readonly hold?: string;
 }
 
-export interface ListEntry extends Line {
+export interface WaitingListEntry extends Line {
   readonly id: string;
   readonly customer: string;
 }
 
-export interface ShownSale {
+export interface SaleReply {
   readonly name: string;
   readonly status: string;
   readonly opensAt: string;
@@ -41,14 +41,14 @@ export interface ShownSale {
   readonly seed?: string;
 }
 
-export interface ShownItem {
+export interface ItemReply {
   readonly name: string;
   readonly quantity: number;
   readonly priceMinor: number;
   readonly retired?: boolean;
 }
 
-export interface Place {
+export interface QueuePlace {
   readonly ticket: string;
   readonly status: "waiting" | "admitted" | "missed" | "sold-out";
   readonly sale: string;
@@ -65,12 +65,12 @@ export interface FeedChange {
    * credentials.
    */
   readonly by?: unknown;
-  readonly hold?: Purchase;
-  readonly order?: Purchase;
-  readonly entry?: ListEntry;
+  readonly hold?: HoldOrOrder;
+  readonly order?: HoldOrOrder;
+  readonly entry?: WaitingListEntry;
   readonly offers?: { readonly paused: boolean };
-  readonly sale?: ShownSale;
-  readonly item?: ShownItem;
+  readonly sale?: SaleReply;
+  readonly item?: ItemReply;
   /** The reference of a refused payment. */
   readonly reference?: string;
 }
@@ -79,7 +79,7 @@ export interface FeedChange {
  * A request for units: an order, a new hold, or a change of a hold's lines. The models match it to the change feed by
  * its unique `reference`, or by `hold`, since each hold is changed at most once.
  */
-export interface Claim {
+export interface UnitsRequest {
   readonly customer: string;
   readonly lines: readonly Line[];
   readonly ticket?: string | undefined;
@@ -88,7 +88,7 @@ export interface Claim {
 }
 
 /** A payment provider's callback, which reports that a hold was paid. `reference` identifies the payment. */
-export interface Payment {
+export interface PaymentCallback {
   readonly hold: string;
   readonly reference: string;
   readonly version: number;
@@ -96,33 +96,33 @@ export interface Payment {
 }
 
 /** The kinds of requests that the models check, each with its parameters and the data of a 200 reply. */
-export interface Requests {
+export interface RequestKinds {
   readonly queue: [
     { readonly sale: string; readonly customer: string; readonly ticket?: string | undefined },
-    Place,
+    QueuePlace,
   ];
-  readonly sale: [{ readonly sale: string }, ShownSale];
+  readonly sale: [{ readonly sale: string }, SaleReply];
   readonly issue: [{ readonly sale: string; readonly customer: string }, { readonly ticket: string }];
-  readonly claim: [Claim, Purchase];
-  readonly join: [Line & { readonly customer: string }, ListEntry];
-  readonly pay: [Payment, Purchase];
-  readonly read: [{ readonly name: string }, ShownItem];
-  readonly entry: [object, { readonly status: string; readonly hold?: Purchase }];
-  readonly cancel: [{ readonly number: number }, Purchase];
+  readonly claim: [UnitsRequest, HoldOrOrder];
+  readonly join: [Line & { readonly customer: string }, WaitingListEntry];
+  readonly pay: [PaymentCallback, HoldOrOrder];
+  readonly read: [{ readonly name: string }, ItemReply];
+  readonly entry: [object, { readonly status: string; readonly hold?: HoldOrOrder }];
+  readonly cancel: [{ readonly number: number }, HoldOrOrder];
   readonly other: [object, unknown];
 }
 
 /** A request, from its first attempt to its answer. Times are in virtual milliseconds. */
-export interface CallOf<Kind extends keyof Requests> {
+export interface CallOf<Kind extends keyof RequestKinds> {
   readonly kind: Kind;
-  readonly asked: Requests[Kind][0];
+  readonly asked: RequestKinds[Kind][0];
   readonly start: number;
   readonly end: number;
   readonly position: number | undefined;
-  readonly data?: Requests[Kind][1];
+  readonly data?: RequestKinds[Kind][1];
   readonly error?: { readonly reason: string; readonly why?: string };
 }
-export type Call = { [Kind in keyof Requests]: CallOf<Kind> }[keyof Requests];
+export type Call = { [Kind in keyof RequestKinds]: CallOf<Kind> }[keyof RequestKinds];
 
 /** A promise of a sale's queue: no buyer with this `rank` or a later one is admitted before the tick `until`. */
 export interface Barrier {
@@ -134,7 +134,7 @@ export interface Barrier {
  * The part of an `admit` command that concerns one sale: it admits all buyers whose rank is less than `below`. `sale`
  * is the log position at which the sale was created.
  */
-export interface Threshold {
+export interface AdmissionThreshold {
   readonly sale: number;
   readonly below: number;
   /** The number of waiting buyers that this threshold admits. */
@@ -151,7 +151,7 @@ export interface LoggedCommand {
   readonly time: number;
   readonly isTick: boolean;
   /** Set only for an `admit` command: up to which rank it admits buyers, for each sale. */
-  readonly thresholds?: readonly Threshold[];
+  readonly thresholds?: readonly AdmissionThreshold[];
 }
 
 export interface Recording {
@@ -165,7 +165,7 @@ export interface Recording {
   readonly hadTrueClocks: boolean;
 }
 
-export const callsOf = <Kind extends keyof Requests>(calls: readonly Call[], kind: Kind) =>
+export const callsOfKind = <Kind extends keyof RequestKinds>(calls: readonly Call[], kind: Kind) =>
   calls.filter((call): call is Extract<Call, { readonly kind: Kind }> => call.kind === kind);
 
 /** Throws an error with the message `rule` unless `holds` is true. The `evidence` values are appended as JSON. */

@@ -2,18 +2,18 @@
  * Derives each waiting-room ticket's sale, customer and rank from the queue's replies. Tickets are treated as opaque,
  * and are never decoded.
  */
-import { assertRule, callsOf, type Recording } from "./model-recording.ts";
+import { assertRule, callsOfKind, type Recording } from "./model-recording.ts";
 
 /** The number of possible lottery numbers. A rank is the arrival second times this constant, plus the lottery number. */
 export const lotteryNumberCount = 2 ** 28;
 
-export const arrivalOf = (rank: number): number => Math.floor(rank / lotteryNumberCount);
+export const arrivalSecondOfRank = (rank: number): number => Math.floor(rank / lotteryNumberCount);
 
 /**
  * Converts a time to the arrival second that is part of a buyer's rank: 0 before the sale opens, 1 in the first second
  * after the opening, and so on.
  */
-export const secondOf = (time: number, opensAt: number): number =>
+export const arrivalSecondAt = (time: number, opensAt: number): number =>
   Math.max(0, 1 + Math.floor((time - opensAt) / 1_000));
 
 export interface Ticket {
@@ -23,9 +23,9 @@ export interface Ticket {
   rank: number | undefined;
 }
 
-export function ticketsOf({ calls }: Recording): ReadonlyMap<string | undefined, Ticket> {
+export function collectTickets({ calls }: Recording): ReadonlyMap<string | undefined, Ticket> {
   const tickets = new Map<string, Ticket>();
-  for (const call of callsOf(calls, "queue")) {
+  for (const call of callsOfKind(calls, "queue")) {
     if (call.data === undefined) continue;
     const { sale, customer } = call.asked;
     const known = tickets.get(call.data.ticket) ?? { sale, customer, rank: undefined };

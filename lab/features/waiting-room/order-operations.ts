@@ -3,20 +3,25 @@
  * general history checkers would find gaps in the order numbers, and unexplained cancellations.
  */
 import type { Operation } from "../../check/history.ts";
-import { goods } from "./model-goods.ts";
+import { scarceItems } from "./model-goods.ts";
 import type { Recording } from "./model-recording.ts";
 
-const client = 5_000_000;
+const scarceGoodsClientId = 5_000_000;
 
-export function orderOperations({ feed, calls }: Recording): readonly Operation[] {
+export function scarceOrdersAsOperations({ feed, calls }: Recording): readonly Operation[] {
   const writes = calls.filter(
     ({ kind, data }) => ["claim", "pay", "cancel"].includes(kind) && data !== undefined,
   );
   const byPosition = Map.groupBy(writes, ({ position }) => position);
   return feed.flatMap(({ kind, order, position }): Operation[] => {
-    if (order === undefined || !order.lines.some(({ name }) => name in goods)) return [];
+    if (order === undefined || !order.lines.some(({ name }) => name in scarceItems)) return [];
     const lines = order.lines.map(({ name: item, quantity }) => ({ item, quantity }));
-    const asked = { client, op: kind === "order-placed" ? "order" : "cancel", side: "buy", lines } as const;
+    const asked = {
+      client: scarceGoodsClientId,
+      op: kind === "order-placed" ? "order" : "cancel",
+      side: "buy",
+      lines,
+    } as const;
     // A repeated callback that returns the same order reports this position too. Take the earliest request, which is
     // the one that placed the order.
     const [call] = byPosition.get(position)?.toSorted((a, b) => a.start - b.start) ?? [];

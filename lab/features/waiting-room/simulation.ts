@@ -9,23 +9,23 @@
 import type { barrierRules } from "../../../src/features/waiting-room/barriers.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
-import type { Participant, Scene, Simulation } from "../../sim/market/simulated-feature.ts";
+import type { Participant, Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { watchEntries } from "../../sim/modules/apply.ts";
-import { hasKeys } from "../access/simulation.ts";
+import { seedUsesApiKeys } from "../access/simulation.ts";
 import { holdsEveryMs } from "../holds/simulation.ts";
 import { hasLinkedItems } from "../items/locations/simulation.ts";
-import { hasDates } from "../items/simulation.ts";
+import { hasSaleDates } from "../items/simulation.ts";
 import { Checkout, endedHoldTicks } from "./checkout.ts";
 import { AdmissionJudge, admissionSituations } from "./model-admission.ts";
-import { goods } from "./model-goods.ts";
-import { Market, replay } from "./model-market.ts";
+import { scarceItems } from "./model-goods.ts";
+import { replayRecording, ScarceGoodsModel } from "./model-market.ts";
 import { OfferJudge, offerSituations, offerWithinTicks } from "./model-offers.ts";
 import { PaymentJudge, paymentSituations } from "./model-payments.ts";
 import { queueJudge, queueSituations } from "./model-queue.ts";
 import { readJudge } from "./model-reads.ts";
 import type { LoggedCommand, Recording } from "./model-recording.ts";
-import { orderOperations } from "./order-operations.ts";
-import { Regulars } from "./regulars.ts";
+import { scarceOrdersAsOperations } from "./order-operations.ts";
+import { RegularCustomers } from "./regulars.ts";
 import { Seller } from "./seller.ts";
 import { operatorToken, Storefront } from "./storefront.ts";
 
@@ -43,22 +43,22 @@ type Situation = (typeof situations)[number];
  * with other clients that place holds, because those expect the market to remember ended holds. Nor are runs with sale
  * dates, whose clocks may be off by more than one year, the longest arrival time that a queue can count.
  */
-const sellingShare = 0.55;
+const scarceGoodsRunShare = 0.55;
 const sellingSalt = 0x70_616964;
 
 export const sellsScarceGoods = (seed: number): boolean =>
   holdsEveryMs(seed) === undefined &&
   !hasLinkedItems(seed) &&
-  !hasKeys(seed) &&
-  !hasDates(seed) &&
-  seededRandom(seed ^ sellingSalt)() < sellingShare;
+  !seedUsesApiKeys(seed) &&
+  !hasSaleDates(seed) &&
+  seededRandom(seed ^ sellingSalt)() < scarceGoodsRunShare;
 
 /**
  * Whether this run lowers the waiting room's thresholds so that a dozen buyers are treated like a large crowd. They
  * then get long polling pauses, while there is enough stock that their turn could come during a pause.
  */
 const isCrowded = (seed: number): boolean => seed % 3 === 0;
-const crowdRules: typeof barrierRules.first = {
+const crowdedQueueSettings: typeof barrierRules.first = {
   barrierTicksMax: 20,
   barrierEveryTicks: 1,
   farPollsPerTick: 0.2,
@@ -67,7 +67,7 @@ const crowdRules: typeof barrierRules.first = {
   unbarredPerTick: 0.3,
 };
 
-const items = Object.entries(goods).map(
+const items = Object.entries(scarceItems).map(
   ([name, { quantity, uses, product, maxPerCustomer }]): ItemDefinition => {
     const limited = maxPerCustomer === undefined ? {} : { terms: { maxPerCustomer } };
     const used = Object.entries(uses ?? {}).map(([pool, units]) => ({
@@ -82,27 +82,28 @@ const items = Object.entries(goods).map(
   },
 );
 
-const everyMs = { regular: 500, read: 200, terms: 1_500, clocks: 5_000 } as const;
+const intervalsMs = { regular: 500, read: 200, terms: 1_500, clocks: 5_000 } as const;
 /** No further regular customers start while this many clients are running. */
-const runningMax = 40;
+const runningClientsMax = 40;
 
 export const simulation: Simulation<Situation> = {
   situations,
   items: (seed) => (sellsScarceGoods(seed) ? items : []),
   frontendSettings: (seed) => (sellsScarceGoods(seed) ? { localToken: operatorToken } : {}),
-  rules: (seed) => (sellsScarceGoods(seed) ? { endedHoldTicks, ...(isCrowded(seed) && crowdRules) } : {}),
+  rules: (seed) =>
+    sellsScarceGoods(seed) ? { endedHoldTicks, ...(isCrowded(seed) && crowdedQueueSettings) } : {},
   join: (scene) => (sellsScarceGoods(scene.seed) ? new ScarceGoodsParticipant(scene) : {}),
 };
 
 class ScarceGoodsParticipant implements Participant {
-  readonly ownItems = Object.keys(goods);
+  readonly ownItems = Object.keys(scarceItems);
   readonly slowsShoppers = 5;
-  readonly #scene: Scene<Situation>;
+  readonly #scene: SimulationContext<Situation>;
   readonly #store: Storefront;
   readonly #log: LoggedCommand[] = [];
   #hadTrueClocks = true;
 
-  constructor(scene: Scene<Situation>) {
+  constructor(scene: SimulationContext<Situation>) {
     this.#scene = scene;
     this.#store = new Storefront(scene.clients);
     watchEntries((commands, first, time) => {
@@ -127,28 +128,28 @@ class ScarceGoodsParticipant implements Participant {
     const { clients } = store;
     const { schedule, ports } = clients;
     const checkout = new Checkout(store, this.#scene);
-    const regulars = new Regulars(store, checkout);
+    const regulars = new RegularCustomers(store, checkout);
     const seller = new Seller({ store, checkout, regulars });
     const repeat = (name: "regular" | "terms", act: () => Promise<void>): void =>
-      clients.repeat(everyMs[name], () => {
-        if (!clients.isBusy && store.running.size < runningMax) void store.run(name, act);
+      clients.repeat(intervalsMs[name], () => {
+        if (!clients.isBusy && store.runningClients.size < runningClientsMax) void store.runClient(name, act);
       });
-    void store.run("seller", async () => {
+    void store.runClient("seller", async () => {
       await seller.runSales();
       // Wait until every waiting-list entry that the stock can serve has got its offer.
       await clients.http.wait(1_000 * offerWithinTicks);
     });
-    repeat("regular", () => regulars.shop());
-    repeat("terms", () => seller.changeTerms());
+    repeat("regular", () => regulars.shopOnce());
+    repeat("terms", () => seller.makeRandomChange());
     clients.repeat(
-      everyMs.read,
-      () => void store.read(schedule.pick(Object.keys(goods)), schedule.pick(ports)),
+      intervalsMs.read,
+      () => void store.read(schedule.pick(Object.keys(scarceItems)), schedule.pick(ports)),
     );
     this.#correctClocks();
   }
 
   unfinished(): string | undefined {
-    const { running } = this.#store;
+    const { runningClients: running } = this.#store;
     return running.size === 0 ? undefined : `still busy: ${[...running].join(", ")}`;
   }
 
@@ -161,15 +162,15 @@ class ScarceGoodsParticipant implements Participant {
       ...{ calls: this.#store.calls, log, hadTrueClocks: this.#hadTrueClocks },
       feed: feed.filter(({ position }) => position <= log.length),
     };
-    const market = new Market();
-    replay(recording, market, [
+    const market = new ScarceGoodsModel();
+    replayRecording(recording, market, [
       new AdmissionJudge(market, recording, reached),
       new OfferJudge(market, recording, reached),
       new PaymentJudge(market, recording, reached),
       queueJudge(market, recording, reached),
       readJudge(market, recording),
     ]);
-    for (const operation of orderOperations(recording)) clients.record(operation);
+    for (const operation of scarceOrdersAsOperations(recording)) clients.record(operation);
   }
 
   /**
@@ -180,6 +181,6 @@ class ScarceGoodsParticipant implements Participant {
     const { schedule, replicas } = this.#scene.cluster;
     for (const { machine } of replicas)
       if (machine.wallOffsetMs !== 0) machine.shiftWallClock(-machine.wallOffsetMs);
-    schedule.after(everyMs.clocks, () => this.#correctClocks());
+    schedule.after(intervalsMs.clocks, () => this.#correctClocks());
   }
 }

@@ -1,11 +1,11 @@
 /** The shop's server, through which all clients of the scarce goods call the market. It records every answer for the models. */
 import { assert } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
-import { get } from "../../sim/market/reads.ts";
+import { sendGet } from "../../sim/market/reads.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
-import type { Call, CallOf, Claim, FeedChange, Purchase, Requests } from "./model-recording.ts";
+import type { Call, CallOf, FeedChange, HoldOrOrder, RequestKinds, UnitsRequest } from "./model-recording.ts";
 
 /** The operator's token, as `bazaar` subcommands send it. Other clients need no credentials in these runs. */
 export const operatorToken = "the-sellers-token";
@@ -13,7 +13,7 @@ export const operatorToken = "the-sellers-token";
 const retryMs = 300;
 const pauseAfterStopMs = 500;
 
-export const asOperator = (request: Request): Request => ({
+export const withOperatorToken = (request: Request): Request => ({
   ...request,
   headers: { ...request.headers, authorization: `Bearer ${operatorToken}` },
 });
@@ -23,7 +23,7 @@ export class Storefront {
   /** The calls, in the order in which they ended. */
   readonly calls: Call[] = [];
   /** The names of the simulated clients that are still running. */
-  readonly running = new Set<string>();
+  readonly runningClients = new Set<string>();
   #lastNumber = 0;
 
   constructor(clients: Clients) {
@@ -38,18 +38,18 @@ export class Storefront {
    * Runs a simulated client, and resolves when it has finished. The simulated run does not end while a client is
    * running.
    */
-  async run(prefix: string, client: (name: string) => Promise<unknown>): Promise<void> {
+  async runClient(prefix: string, client: (name: string) => Promise<unknown>): Promise<void> {
     const name = this.newName(prefix);
-    this.running.add(name);
+    this.runningClients.add(name);
     await client(name);
-    this.running.delete(name);
+    this.runningClients.delete(name);
   }
 
   /**
    * Waits for a random time between `leastMs` and `mostMs`. The wait ends early once the run has told its clients to
    * stop.
    */
-  async pause(mostMs: number, leastMs = 0): Promise<void> {
+  async waitRandomTime(mostMs: number, leastMs = 0): Promise<void> {
     const { clients } = this;
     let leftMs = leastMs + clients.schedule.random() * (mostMs - leastMs);
     do {
@@ -62,15 +62,15 @@ export class Storefront {
    * Sends a request until it is answered, and records the call. Retries of a write reuse its idempotency key. The first
    * attempt goes to `port`.
    */
-  async ask<Kind extends keyof Requests>(
+  async sendUntilAnswered<Kind extends keyof RequestKinds>(
     kind: Kind,
-    asked: Requests[Kind][0],
+    asked: RequestKinds[Kind][0],
     request: Request,
     port?: number,
   ): Promise<CallOf<Kind>> {
     const { clients } = this;
     const { schedule, ports } = clients;
-    const key = request.method === "GET" || kind === "queue" ? undefined : clients.newKey();
+    const key = request.method === "GET" || kind === "queue" ? undefined : clients.newIdempotencyKey();
     const start = schedule.now;
     for (let to = port ?? schedule.pick(ports); ; to = schedule.pick(ports)) {
       const outcome = await clients.send(to, request, key);
@@ -81,9 +81,13 @@ export class Storefront {
   }
 
   /** Places an order for the lines or, if `expiresIn` is given, a hold that lasts that many seconds. */
-  claim(claim: Claim, expiresIn?: number, sign = (request: Request) => request): Promise<CallOf<"claim">> {
+  orderOrHold(
+    claim: UnitsRequest,
+    expiresIn?: number,
+    sign = (request: Request) => request,
+  ): Promise<CallOf<"claim">> {
     const asked = { ...claim, reference: this.newName("claim") };
-    return this.ask(
+    return this.sendUntilAnswered(
       "claim",
       asked,
       sign(jsonRequest("POST", expiresIn ? "/holds" : "/orders", { ...asked, expiresIn })),
@@ -95,20 +99,20 @@ export class Storefront {
    * id.
    */
   changeHold(
-    { id, customer = "" }: Purchase,
-    { lines, ticket }: Omit<Claim, "customer">,
+    { id, customer = "" }: HoldOrOrder,
+    { lines, ticket }: Omit<UnitsRequest, "customer">,
   ): Promise<CallOf<"claim">> {
-    return this.ask(
+    return this.sendUntilAnswered(
       "claim",
       { customer, lines, ticket, hold: id },
       jsonRequest("PATCH", `/holds/${id}`, { lines, ticket }),
     );
   }
 
-  async cancelLater({ number }: Purchase): Promise<void> {
-    await this.pause(2_500);
-    await this.betweenReads(() =>
-      this.ask("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, {})),
+  async cancelLater({ number }: HoldOrOrder): Promise<void> {
+    await this.waitRandomTime(2_500);
+    await this.withCacheProbes(() =>
+      this.sendUntilAnswered("cancel", { number }, jsonRequest("POST", `/orders/${number}/cancel`, {})),
     );
   }
 
@@ -117,7 +121,7 @@ export class Storefront {
    * freed units may trigger an offer that also takes cake, and every cache must then drop its "Slice", which is made of
    * cake.
    */
-  async betweenReads(free: () => Promise<unknown>): Promise<void> {
+  async withCacheProbes(free: () => Promise<unknown>): Promise<void> {
     const readEverywhere = (): void => {
       for (const port of this.clients.ports) void this.read("Slice", port);
     };
@@ -131,7 +135,7 @@ export class Storefront {
   async read(name: string, port: number): Promise<void> {
     const { clients } = this;
     const start = clients.schedule.now;
-    const reply = await get(clients, port, clients.pathOf(name));
+    const reply = await sendGet(clients, port, clients.itemPath(name));
     if (reply !== undefined) this.#record("read", { name }, start, reply);
   }
 
@@ -139,13 +143,13 @@ export class Storefront {
     const { clients } = this;
     const feed: FeedChange[] = [];
     for (let after = "0"; ; ) {
-      const reply = await get(
+      const reply = await sendGet(
         clients,
         clients.schedule.pick(clients.ports),
         `/changes?after=${after}&limit=1000`,
       );
       if (reply === undefined) {
-        await this.pause(retryMs);
+        await this.waitRandomTime(retryMs);
         continue;
       }
       const { data, next }: { data: FeedChange[]; next: string } = JSON.parse(reply.body);
@@ -155,9 +159,9 @@ export class Storefront {
     }
   }
 
-  #record<Kind extends keyof Requests>(
+  #record<Kind extends keyof RequestKinds>(
     kind: Kind,
-    asked: Requests[Kind][0],
+    asked: RequestKinds[Kind][0],
     start: number,
     { status, headers, body }: Reply,
   ): CallOf<Kind> {

@@ -12,88 +12,92 @@ import { serviceFrames as frames, type Submission } from "../../../src/protocol/
 import { readMessage } from "../../../src/replication/embedded/message-codec.ts";
 import type { Message } from "../../../src/replication/raft/message.ts";
 import { ordersIn, ordersLabel } from "./bazaar-log.ts";
-import { type Description, routine, type SentFrame } from "./traffic.ts";
+import { type FrameDescription, routineDescription, type SentFrame } from "./traffic.ts";
 
 /** The ranges of frame kinds that src/protocol/hello.ts assigns. */
-const isRaft = (kind: number): boolean => kind >= 32 && kind < 48;
-const isStateCopy = (kind: number): boolean => kind >= 48 && kind < 64;
+const isRaftFrameKind = (kind: number): boolean => kind >= 32 && kind < 48;
+const isSnapshotFrameKind = (kind: number): boolean => kind >= 48 && kind < 64;
 
-const byKind = new Map<number, Description>([
-  [helloFrame.kind, routine("hello")],
+const descriptionByFrameKind = new Map<number, FrameDescription>([
+  [helloFrame.kind, routineDescription("hello")],
   [readRequests.kind, { label: "read", topic: "read" }],
   [frames.readReplies.kind, { label: "result", topic: "read" }],
-  [frames.leadership.kind, routine("who leads")],
-  [frames.leaseRequest.kind, routine("lease?")],
-  [frames.leaseGrant.kind, routine("lease")],
+  [frames.leadership.kind, routineDescription("who leads")],
+  [frames.leaseRequest.kind, routineDescription("lease?")],
+  [frames.leaseGrant.kind, routineDescription("lease")],
   [frames.leaseRecall.kind, { label: "recall lease", topic: "cache" }],
   [frames.leaseEnd.kind, { label: "lease ended", topic: "cache" }],
-  [frames.acknowledgement.kind, routine("ok")],
+  [frames.acknowledgement.kind, routineDescription("ok")],
   [frames.feedItems.kind, { label: "all items", topic: "cache" }],
 ]);
 
-export class BazaarFrames {
+export class BazaarFrameLabeller {
   /**
    * For each follower, the index of the last log entry with an order that it has been sent but has not yet
    * acknowledged.
    */
-  readonly #unacknowledged = new Map<string, number>();
+  readonly #unacknowledgedIndexByFollower = new Map<string, number>();
   /**
    * The correlation ids of the front-end's submissions that were orders, as opposed to commands that maintain its
    * session.
    */
-  readonly #orders = new Set<number>();
+  readonly #orderCorrelationIds = new Set<number>();
 
-  describe(frame: SentFrame): Description {
+  describe(frame: SentFrame): FrameDescription {
     const { kind, body } = frame;
-    if (isStateCopy(kind)) return { label: "snapshot", topic: "replication" };
+    if (isSnapshotFrameKind(kind)) return { label: "snapshot", topic: "replication" };
     if (kind === frames.submissions.kind) return this.#describeSubmissions(frames.submissions.read(body));
     if (kind === frames.outcomes.kind) {
       const isOfOrder = frames.outcomes
         .read(body)
-        .some(({ correlationId }) => this.#orders.has(correlationId));
-      return isOfOrder ? { label: "reply", topic: "order", role: "reply" } : routine("ok");
+        .some(({ correlationId }) => this.#orderCorrelationIds.has(correlationId));
+      return isOfOrder ? { label: "reply", topic: "order", role: "reply" } : routineDescription("ok");
     }
     // `readMessage` needs the sender's and receiver's ids, which the frame lacks. No label uses them, so any id will
     // do.
     const id = replicaId(1);
-    if (isRaft(kind)) return this.#describeRaft(readMessage(kind, body, { id, incarnation: 0 }, id), frame);
+    if (isRaftFrameKind(kind))
+      return this.#describeRaft(readMessage(kind, body, { id, incarnation: 0 }, id), frame);
     if (kind === frames.invalidation.kind || kind === frames.coveredInvalidation.kind) {
       const { scope } = frames.invalidation.read(body);
       const isEmpty = scope.kind === "items" && scope.items.length === 0;
-      return isEmpty ? routine("tick") : { label: "invalidate", topic: "cache", role: "invalidation" };
+      return isEmpty
+        ? routineDescription("tick")
+        : { label: "invalidate", topic: "cache", role: "invalidation" };
     }
-    if (kind !== frames.change.kind) return byKind.get(kind) ?? routine("status");
+    if (kind !== frames.change.kind) return descriptionByFrameKind.get(kind) ?? routineDescription("status");
     const [rowCount] = frames.change.read(body).rows;
-    return rowCount === 0 ? routine("tick") : { label: "new stock", topic: "cache" };
+    return rowCount === 0 ? routineDescription("tick") : { label: "new stock", topic: "cache" };
   }
 
-  #describeSubmissions(submissions: readonly Submission[]): Description {
+  #describeSubmissions(submissions: readonly Submission[]): FrameDescription {
     const orders = [];
     for (const { correlationId, command: bytes } of submissions) {
       const command = schema.command.read(new ByteReader(bytes)) as Command;
       // Forget any earlier order with this correlation id: a restarted front-end reuses ids.
-      this.#orders.delete(correlationId);
+      this.#orderCorrelationIds.delete(correlationId);
       if (command.kind !== "place") continue;
-      this.#orders.add(correlationId);
+      this.#orderCorrelationIds.add(correlationId);
       orders.push(command);
     }
     return orders.length === 0
-      ? routine("session")
+      ? routineDescription("session")
       : { label: ordersLabel(orders), topic: "order", role: "order" };
   }
 
-  #describeRaft(message: Message, { from, to }: SentFrame): Description {
+  #describeRaft(message: Message, { from, to }: SentFrame): FrameDescription {
     switch (message.kind) {
       case "append": {
         const last = message.entries.findLast((entry) => ordersIn(entry).length > 0);
-        if (last === undefined) return routine(message.entries.length === 0 ? "heartbeat" : "tick");
-        this.#unacknowledged.set(to, last.index);
+        if (last === undefined)
+          return routineDescription(message.entries.length === 0 ? "heartbeat" : "tick");
+        this.#unacknowledgedIndexByFollower.set(to, last.index);
         return { label: `copy entry ${last.index}`, topic: "replication" };
       }
       case "accepted": {
-        const index = this.#unacknowledged.get(from);
-        if (index === undefined || message.match < index) return routine("ok");
-        this.#unacknowledged.delete(from);
+        const index = this.#unacknowledgedIndexByFollower.get(from);
+        if (index === undefined || message.match < index) return routineDescription("ok");
+        this.#unacknowledgedIndexByFollower.delete(from);
         return { label: `have entry ${index}`, topic: "replication" };
       }
       case "rejected":
@@ -111,7 +115,7 @@ export class BazaarFrames {
       case "received":
       case "quiesce":
       case "wake":
-        return routine(message.kind);
+        return routineDescription(message.kind);
       default:
         return unreachable(message);
     }

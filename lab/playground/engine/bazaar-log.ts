@@ -4,23 +4,23 @@
  */
 import { type Command, decodeBatch } from "../../../src/app/schema.ts";
 import { logIndex, term } from "../../../src/lib/units.ts";
-import { count } from "../../../src/protocol/process-events.ts";
+import { countWithNoun } from "../../../src/protocol/process-events.ts";
 import type { Entry } from "../../../src/replication/raft/message.ts";
 import {
+  dataViewOf,
   entryHeaderBytes,
-  groupField,
+  groupFieldOffsets,
   groupHeaderBytes,
   membershipBit,
   readUint64,
-  viewOf,
 } from "../../../src/replication/wal/segment-format.ts";
 import type { SimDisk } from "../../sim/machines/disk.ts";
-import { allGroups } from "../../sim/machines/log-damage.ts";
+import { allRecordGroups } from "../../sim/machines/log-damage.ts";
 import type { EntryView } from "../protocol.ts";
-import { entriesMax } from "./implementation.ts";
+import { maxShownLogEntries } from "./implementation.ts";
 
 /** Only this many of the most recent writes (groups of entries) are read from a log. */
-const groupsMax = 200;
+const maxWriteGroupsRead = 200;
 
 const commandsIn = ({ kind, payload }: Entry): readonly Command[] =>
   kind === "membership" || payload.length === 0 ? [] : decodeBatch(payload).commands;
@@ -32,16 +32,16 @@ export function ordersLabel(orders: ReturnType<typeof ordersIn>): string {
   const id = orders[0]?.id;
   const line = orders[0]?.lines[0];
   if (orders.length > 1 || id?.kind !== "session" || line?.item.kind !== "name")
-    return count(orders.length, "order");
+    return countWithNoun(orders.length, "order");
   return `${line.quantity} ${line.item.name}, id ${id.session}.${id.sequence}`;
 }
 
 /** Returns a function that reads the last entries of the log on `disk`. It caches its result until the log changes. */
-export function logViewer(disk: SimDisk): () => readonly EntryView[] {
+export function createLogViewer(disk: SimDisk): () => readonly EntryView[] {
   let known = { key: "", views: [] as readonly EntryView[] };
   return () => {
     const { files, logBase } = disk;
-    const groups = allGroups(files).slice(-groupsMax);
+    const groups = allRecordGroups(files).slice(-maxWriteGroupsRead);
     const key = JSON.stringify([disk.times.machine.generation, logBase, groups[0], groups.at(-1)]);
     if (key === known.key) return known.views;
     const log: Entry[] = [];
@@ -50,16 +50,16 @@ export function logViewer(disk: SimDisk): () => readonly EntryView[] {
       while ((log.at(-1)?.index ?? 0) >= entry.index) log.pop();
       if (entry.index > logBase) log.push(entry);
     }
-    known = { key, views: viewsOf(log).slice(-entriesMax) };
+    known = { key, views: toEntryViews(log).slice(-maxShownLogEntries) };
     return known.views;
   };
 }
 
 function entriesOfGroup(segment: Uint8Array, offset: number): readonly Entry[] {
-  const view = viewOf(segment);
-  const first = readUint64(view, offset + groupField.firstIndex);
+  const view = dataViewOf(segment);
+  const first = readUint64(view, offset + groupFieldOffsets.firstIndex);
   let end = offset + groupHeaderBytes;
-  return Array.from({ length: view.getUint32(offset + groupField.entries, true) }, (_, i) => {
+  return Array.from({ length: view.getUint32(offset + groupFieldOffsets.entries, true) }, (_, i) => {
     const start = end;
     const lengthAndKind = view.getUint32(start, true);
     end += entryHeaderBytes + (lengthAndKind % membershipBit);
@@ -72,7 +72,7 @@ function entriesOfGroup(segment: Uint8Array, offset: number): readonly Entry[] {
   });
 }
 
-function viewsOf(log: readonly Entry[]): readonly EntryView[] {
+function toEntryViews(log: readonly Entry[]): readonly EntryView[] {
   const views: EntryView[] = [];
   const seenIds = new Set<string>();
   for (const entry of log) {

@@ -8,7 +8,7 @@ import { startFrontend } from "../../../src/processes/frontend/main.ts";
 import { formatReplica } from "../../../src/processes/replica/format-replica.ts";
 import { startOrderReplica } from "../../../src/processes/replica/main.ts";
 import type { ProcessEvent, ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
-import { entryRange } from "../../../src/protocol/process-events.ts";
+import { formatEntryRange } from "../../../src/protocol/process-events.ts";
 import { leaseTimes } from "../../../src/replication/raft/lease-times.ts";
 import { SimDisk } from "../../sim/machines/disk.ts";
 import { watchEntries } from "../../sim/modules/apply.ts";
@@ -16,25 +16,25 @@ import { leasedReadsAt } from "../../sim/modules/leased-reads.ts";
 import { simulatedCluster as cluster } from "../../sim/modules/net.ts";
 import { mount } from "../../sim/modules/replica-disk.ts";
 import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
-import { BazaarFrames } from "./bazaar-frames.ts";
-import { logViewer } from "./bazaar-log.ts";
-import type { Implementation, Narrate, Processes, Statuses } from "./implementation.ts";
-import { addressOf, market, replicaNames, roleOf } from "./shop.ts";
-import type { Description, SentFrame } from "./traffic.ts";
+import { BazaarFrameLabeller } from "./bazaar-frames.ts";
+import { createLogViewer } from "./bazaar-log.ts";
+import type { Narrate, Processes, ProcessStatuses, SystemImplementation } from "./implementation.ts";
+import { addressOf, playgroundMarket, replicaNames, roleOf } from "./shop.ts";
+import type { FrameDescription, SentFrame } from "./traffic.ts";
 
 /** Small log limits, so that the logs are compacted early: the simulated disks are held in memory. */
 const logSizes = { segmentBytes: 16 * 1024, keptLogBytes: 16 * 1024 } as const;
-const orders = replicaNames.map(addressOf);
+const replicaAddresses = replicaNames.map(addressOf);
 
-export class Bazaar implements Implementation {
+export class Bazaar implements SystemImplementation {
   readonly engine = "embedded";
   readonly #processes: Processes;
   readonly #narrate: Narrate;
-  readonly #frames = new BazaarFrames();
+  readonly #frames = new BazaarFrameLabeller();
   readonly #replicas = new Map<ProcessName, { disk: SimDisk; entries(): readonly EntryView[] }>();
-  readonly #started = new Set<ProcessName>();
+  readonly #startedReplicas = new Set<ProcessName>();
   /** The stock after the newest entry that any replica has applied. */
-  #newest = { position: 0, stock: [] as readonly StockView[] };
+  #newestStock = { position: 0, stock: [] as readonly StockView[] };
 
   constructor(processes: Processes, narrate: Narrate) {
     this.#processes = processes;
@@ -43,11 +43,14 @@ export class Bazaar implements Implementation {
       const disk = new SimDisk(processes[name].machine, `/${name}`);
       Object.assign(disk.times.latency, { syncMs: 1, stallChance: 0 });
       mount(disk);
-      this.#replicas.set(name, { disk, entries: logViewer(disk) });
+      this.#replicas.set(name, { disk, entries: createLogViewer(disk) });
     }
     watchEntries((_commands, position, _time, items) => {
-      if (position > this.#newest.position)
-        this.#newest = { position, stock: items.map(({ name, quantity }) => ({ item: name, quantity })) };
+      if (position > this.#newestStock.position)
+        this.#newestStock = {
+          position,
+          stock: items.map(({ name, quantity }) => ({ item: name, quantity })),
+        };
     });
   }
 
@@ -55,12 +58,16 @@ export class Bazaar implements Implementation {
     for (const [name, { disk }] of this.#replicas) {
       const { machine } = this.#processes[name];
       const { schedule } = machine;
-      const identity = { cluster, replica: addressOf(name).id, bootstrapIds: orders.map(({ id }) => id) };
-      machine.begin();
+      const identity = {
+        cluster,
+        replica: addressOf(name).id,
+        bootstrapIds: replicaAddresses.map(({ id }) => id),
+      };
+      machine.startProcess();
       disk.start();
       schedule.runOn(machine, 0, "input", () => {
         formatReplica(disk.directory, identity, logSizes.segmentBytes).then(
-          () => machine.end(),
+          () => machine.endProcess(),
           (error) => schedule.fail(error),
         );
       });
@@ -71,19 +78,22 @@ export class Bazaar implements Implementation {
 
   start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
     const listen = addressOf(name);
-    const common = { name, id: listen.id, cluster, orders };
+    const common = { name, id: listen.id, cluster, orders: replicaAddresses };
     const role = roleOf(name);
     if (role === "catalog") return startCatalog({ role, ...common, listen }, host);
     if (role === "frontend") {
       const catalogs = [addressOf("catalog-1")];
-      return startFrontend({ role, ...common, listen, catalogs, market, secret: "5a".repeat(32) }, host);
+      return startFrontend(
+        { role, ...common, listen, catalogs, market: playgroundMarket, secret: "5a".repeat(32) },
+        host,
+      );
     }
     const { disk } = present(this.#replicas.get(name), name);
-    const isCommonStart = !this.#started.has(name);
-    this.#started.add(name);
+    const isCommonStart = !this.#startedReplicas.has(name);
+    this.#startedReplicas.add(name);
     disk.start();
     return startOrderReplica(
-      { role, ...common, ...logSizes, directory: disk.directory, isCommonStart, market },
+      { role, ...common, ...logSizes, directory: disk.directory, isCommonStart, market: playgroundMarket },
       host,
     );
   }
@@ -96,7 +106,7 @@ export class Bazaar implements Implementation {
     this.#replicas.get(name)?.disk.loseEverything();
   }
 
-  describe(frame: SentFrame): Description {
+  describe(frame: SentFrame): FrameDescription {
     const description = this.#frames.describe(frame);
     if (description.role === "invalidation")
       this.#narrate(`${frame.from} tells the front-end to drop the item from its cache.`, "cache");
@@ -104,9 +114,9 @@ export class Bazaar implements Implementation {
   }
 
   emitted(name: ProcessName, event: ProcessEvent): void {
-    const sentence = sentenceFor(name, event);
+    const sentence = captionForEvent(name, event);
     if (sentence !== undefined) this.#narrate(sentence);
-    const cacheSentence = cacheSentenceFor(event);
+    const cacheSentence = cacheCaptionForEvent(event);
     if (cacheSentence !== undefined) this.#narrate(cacheSentence, "cache");
   }
 
@@ -114,7 +124,7 @@ export class Bazaar implements Implementation {
    * Returns the replica that claims leadership in the highest term. A leader that was paused or cut off may still claim
    * it in an older one.
    */
-  leader(statuses: Statuses): ProcessName | undefined {
+  leader(statuses: ProcessStatuses): ProcessName | undefined {
     const leaders = replicaNames
       .map((name) => ({ name, term: 0, ...statuses.get(name) }))
       .filter(({ state }) => state === "leader");
@@ -124,7 +134,7 @@ export class Bazaar implements Implementation {
   cache(): CacheView {
     const { machine, isReady } = this.#processes["frontend-1"];
     const reads = isReady ? leasedReadsAt.get(machine) : undefined;
-    const rows = market.items.flatMap((_, i) => reads?.cache.find(i + 1)?.content?.rows ?? []);
+    const rows = playgroundMarket.items.flatMap((_, i) => reads?.cache.find(i + 1)?.content?.rows ?? []);
     const lengthMs = leaseTimes.leaseMs;
     let leftMs = 0;
     while (leftMs < lengthMs && reads?.holds(machine.clock + leftMs)) leftMs++;
@@ -139,11 +149,11 @@ export class Bazaar implements Implementation {
   }
 
   stock(): readonly StockView[] {
-    return this.#newest.stock;
+    return this.#newestStock.stock;
   }
 }
 
-function sentenceFor(name: ProcessName, event: ProcessEvent): string | undefined {
+function captionForEvent(name: ProcessName, event: ProcessEvent): string | undefined {
   switch (event.kind) {
     case "command-sent":
       return event.isRepeated
@@ -165,13 +175,13 @@ function sentenceFor(name: ProcessName, event: ProcessEvent): string | undefined
         ? `${name} now follows order-${event.leader}.`
         : undefined;
     case "suffix-truncated":
-      return `${name} discards its ${entryRange(event)}, which no majority had accepted, and which never took any stock.`;
+      return `${name} discards its ${formatEntryRange(event)}, which no majority had accepted, and which never took any stock.`;
     default:
       return undefined;
   }
 }
 
-function cacheSentenceFor({ kind }: ProcessEvent): string | undefined {
+function cacheCaptionForEvent({ kind }: ProcessEvent): string | undefined {
   if (kind === "items-claimed") return "The front-end holds back look-ups of the item that it is ordering.";
   if (kind === "lease-lapsed")
     return "The front-end's lease was not renewed in time, so it empties its cache.";

@@ -5,22 +5,22 @@
  */
 import { parseBody, parseItem, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
-import { insufficientStock, type Operation } from "../../check/history.ts";
+import { insufficientStockReason, type Operation } from "../../check/history.ts";
 import type { Schedule } from "../../sim/machines/schedule.ts";
 import type { Outcome, Request } from "../../sim/modules/http.ts";
 import { HttpClient, type Reply } from "../../sim/world/http-client.ts";
 import type { ItemName, RequestView, VerdictView } from "../protocol.ts";
 import type { Narrate } from "./implementation.ts";
-import { judge } from "./judge.ts";
+import { judgeBuyerHistory } from "./judge.ts";
 import { keepNewest } from "./newest.ts";
 import { requestText } from "./proof.ts";
-import { addressOf, market } from "./shop.ts";
+import { addressOf, playgroundMarket } from "./shop.ts";
 
 /** The buyers' request timeout. It is longer than the retry period of the front-end in both simulated systems. */
 const timeoutMs = 15_000;
 /** An automatic buyer pauses for a random time up to this long after each order. */
-const restMsMax = 4_000;
-const shownMax = 8;
+const maxBuyerPauseMs = 4_000;
+const maxShownRequestsPerSender = 8;
 /**
  * Each check reads the whole history, so the automatic buyers' answers trigger one only when the number of answers has
  * grown by this factor.
@@ -37,26 +37,26 @@ export interface BuyerRequest {
 }
 
 export class Buyers {
-  verdict: VerdictView = judge([]);
+  verdict: VerdictView = judgeBuyerHistory([]);
   /** The unanswered requests of the person using the page, keyed by their HTTP request objects. */
   readonly pending = new Map<object, BuyerRequest>();
   readonly #http: HttpClient;
   readonly #narrate: Narrate;
-  readonly #doubled: ReadonlySet<number> | undefined;
+  readonly #requestsAppliedTwice: ReadonlySet<number> | undefined;
   /** The requests that are passed to the checkers. After a violation, only the requests that prove it are kept. */
   readonly #history = new Set<BuyerRequest>();
-  readonly #shown: Record<Sender, BuyerRequest[]> = { visitor: [], crowd: [] };
+  readonly #recentRequestsBySender: Record<Sender, BuyerRequest[]> = { visitor: [], crowd: [] };
   /** The indexes of the automatic buyers whose shopping loops are running. */
-  readonly #shopping = new Set<number>();
+  readonly #activeBuyers = new Set<number>();
   #crowdSize = 0;
   #lastId = 0;
-  #answers = 0;
-  #checkedAnswers = 0;
+  #answerCount = 0;
+  #answerCountAtLastCheck = 0;
 
   constructor(schedule: Schedule, narrate: Narrate, doubled: ReadonlySet<number> | undefined) {
     this.#http = new HttpClient(schedule);
     this.#narrate = narrate;
-    this.#doubled = doubled;
+    this.#requestsAppliedTwice = doubled;
   }
 
   get crowdSize(): number {
@@ -65,26 +65,27 @@ export class Buyers {
 
   setCrowd(size: number): void {
     this.#crowdSize = size;
-    if (size === 0 && this.#answers > this.#checkedAnswers) this.#check();
-    for (let buyer = 0; buyer < size; buyer++) if (!this.#shopping.has(buyer)) void this.#shop(buyer);
+    if (size === 0 && this.#answerCount > this.#answerCountAtLastCheck) this.#checkHistory();
+    for (let buyer = 0; buyer < size; buyer++)
+      if (!this.#activeBuyers.has(buyer)) void this.#runBuyerLoop(buyer);
   }
 
-  async #shop(buyer: number): Promise<void> {
+  async #runBuyerLoop(buyer: number): Promise<void> {
     // Each buyer has its own seeded random generator, so that it pauses for the same times in both simulated systems.
     const random = seededRandom(buyer);
-    this.#shopping.add(buyer);
-    await this.#http.wait((random() * restMsMax) / 4);
+    this.#activeBuyers.add(buyer);
+    await this.#http.wait((random() * maxBuyerPauseMs) / 4);
     while (buyer < this.#crowdSize) {
       await this.lookUp("Rope", "crowd");
       await this.buy("Rope", 1, "crowd");
-      await this.#http.wait(random() * restMsMax);
+      await this.#http.wait(random() * maxBuyerPauseMs);
     }
-    this.#shopping.delete(buyer);
+    this.#activeBuyers.delete(buyer);
   }
 
   lookUp(item: ItemName, by: Sender = "visitor"): Promise<void> {
     const asked = { client: ++this.#lastId, op: "read", item } as const;
-    return this.#send(by, asked, { method: "GET", url: `/${market.resource}/${item}` });
+    return this.#send(by, asked, { method: "GET", url: `/${playgroundMarket.resource}/${item}` });
   }
 
   buy(item: ItemName, quantity: number, by: Sender = "visitor"): Promise<void> {
@@ -99,7 +100,7 @@ export class Buyers {
   async #send(by: Sender, asked: Omit<Operation, "start" | "end" | "status">, http: Request): Promise<void> {
     const start = this.#http.nowNs;
     const request: BuyerRequest = { by, operation: { ...asked, start, end: null, status: null } };
-    keepNewest(this.#shown[by], request, shownMax);
+    keepNewest(this.#recentRequestsBySender[by], request, maxShownRequestsPerSender);
     if (this.verdict.kind !== "broken") this.#history.add(request);
     if (by === "visitor") this.pending.set(http, request);
     const outcome = await this.#http.request(addressOf("frontend-1").port, http, timeoutMs);
@@ -114,21 +115,21 @@ export class Buyers {
     if (isDecided) {
       request.operation = { ...request.operation, ...facts, end, status: outcome.status };
       if (
-        ++this.#answers >= this.#checkedAnswers * growthBetweenChecks ||
+        ++this.#answerCount >= this.#answerCountAtLastCheck * growthBetweenChecks ||
         by === "visitor" ||
         this.#crowdSize === 0
       )
-        this.#check();
+        this.#checkHistory();
     } else if (asked.op === "read" || hadNoEffect(outcome)) this.#history.delete(request);
   }
 
-  #check(): void {
+  #checkHistory(): void {
     if (this.verdict.kind === "broken") return;
-    this.#checkedAnswers = this.#answers;
+    this.#answerCountAtLastCheck = this.#answerCount;
     const operations = [...this.#history].map(({ operation }) => operation);
-    const verdict = judge(
+    const verdict = judgeBuyerHistory(
       operations.filter(({ op, end }) => op === "order" || end !== null),
-      this.#doubled,
+      this.#requestsAppliedTwice,
     );
     this.verdict = verdict;
     if (verdict.kind !== "broken") return;
@@ -138,12 +139,16 @@ export class Buyers {
 
   view(): readonly RequestView[] {
     const evidence = this.verdict.kind === "broken" ? this.#history : [];
-    const requests = new Set([...evidence, ...this.#shown.visitor, ...this.#shown.crowd]);
-    return [...requests].map(viewOf).sort((a, b) => a.id - b.id);
+    const requests = new Set([
+      ...evidence,
+      ...this.#recentRequestsBySender.visitor,
+      ...this.#recentRequestsBySender.crowd,
+    ]);
+    return [...requests].map(toRequestView).sort((a, b) => a.id - b.id);
   }
 }
 
-function viewOf({ by, operation, answer, trace = [] }: BuyerRequest): RequestView {
+function toRequestView({ by, operation, answer, trace = [] }: BuyerRequest): RequestView {
   const { client, start } = operation;
   return { id: client, by, text: requestText(operation), sentMs: start / 1e6, answer, trace };
 }
@@ -169,7 +174,7 @@ function readReply(
   const position = headers.has("bazaar-position") ? { position: Number(headers.get("bazaar-position")) } : {};
   if (status !== 200) {
     const { reason, available } = parseRefusal(error, status);
-    const text = `Refused: ${reason === insufficientStock ? `${available} in stock` : reason}`;
+    const text = `Refused: ${reason === insufficientStockReason ? `${available} in stock` : reason}`;
     return { ...position, reason, value: { quantity: available }, text };
   }
   if (op === "order") {

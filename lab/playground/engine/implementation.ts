@@ -10,7 +10,7 @@ import type {
 } from "../../../src/protocol/process.ts";
 import type { SimProcess } from "../../sim/world/process.ts";
 import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
-import type { Description, SentFrame } from "./traffic.ts";
+import type { FrameDescription, SentFrame } from "./traffic.ts";
 
 /**
  * Adds a sentence about what just happened to the caption of a guided story. Sentences with the topic "cache" are
@@ -21,12 +21,12 @@ export type Narrate = (sentence: string, topic?: "cache") => void;
 export type Processes = Readonly<Record<ProcessName, SimProcess>>;
 
 /** The latest status that each running process has reported. */
-export type Statuses = ReadonlyMap<ProcessName, ProcessStatus>;
+export type ProcessStatuses = ReadonlyMap<ProcessName, ProcessStatus>;
 
 /** How many of the newest entries of each replica's log the playground shows. */
-export const entriesMax = 8;
+export const maxShownLogEntries = 8;
 
-export interface Implementation {
+export interface SystemImplementation {
   /** The name of the log implementation, such as "embedded", as it appears in `ClusterStatus`. */
   readonly engine: string;
   /** The ids of the requests that are known to have taken stock more than once. */
@@ -40,10 +40,10 @@ export interface Implementation {
   /**
    * Returns the label and topic with which the page draws a network message. Called once per message, when it is sent.
    */
-  describe(frame: SentFrame): Description;
+  describe(frame: SentFrame): FrameDescription;
   emitted?(name: ProcessName, event: ProcessEvent): void;
 
-  leader(statuses: Statuses): ProcessName | undefined;
+  leader(statuses: ProcessStatuses): ProcessName | undefined;
   cache(): CacheView;
   entries(name: ProcessName): readonly EntryView[];
   stock(): readonly StockView[];

@@ -1,13 +1,17 @@
 /** Gives the buyers' history to the checkers (lab/check), and puts their verdict into plain words. */
-import { count } from "../../../src/protocol/process-events.ts";
+import { countWithNoun } from "../../../src/protocol/process-events.ts";
 import { checkByPosition } from "../../check/by-position.ts";
 import type { Operation, Recording } from "../../check/history.ts";
 import { type Contradiction, checkLinearizable } from "../../check/linearizable.ts";
 import type { VerdictView } from "../protocol.ts";
-import { proofOf } from "./proof.ts";
-import { market } from "./shop.ts";
+import { explainViolationForLearners } from "./proof.ts";
+import { playgroundMarket } from "./shop.ts";
 
-const initialItems = market.items.map(({ name, quantity }) => ({ item: name, quantity, volume: 0 }));
+const initialItems = playgroundMarket.items.map(({ name, quantity }) => ({
+  item: name,
+  quantity,
+  volume: 0,
+}));
 /**
  * The linearizability search may explore this many states in addition to one per operation. A longer search would
  * freeze the page.
@@ -19,7 +23,7 @@ const extraConfigurationsMax = 10_000;
  * its request. `doubled` has the ids of requests known to have taken stock twice; it only improves the explanation, and
  * never decides the verdict.
  */
-export function judge(
+export function judgeBuyerHistory(
   operations: readonly Operation[],
   doubled: ReadonlySet<number> = new Set(),
 ): VerdictView {
@@ -46,7 +50,7 @@ export function judge(
   const text =
     answers === 0
       ? "No buyer has an answer yet."
-      : `The checker has read the buyers' ${count(answers, "answer")}, and found no contradiction.`;
+      : `The checker has read the buyers' ${countWithNoun(answers, "answer")}, and found no contradiction.`;
   const hint = doubled.size > 0 ? " But a purchase has taken stock twice: look the item up." : "";
   return { kind: "holds", text: text + hint, ...noProof };
 }
@@ -57,7 +61,7 @@ function violationVerdict(
   doubled: ReadonlySet<number>,
 ): VerdictView {
   const { violation, deadEnd } = contradiction;
-  const proof = proofOf(history, contradiction);
+  const proof = explainViolationForLearners(history, contradiction);
   const shown = deadEnd?.stuck.value?.quantity;
   if (deadEnd === undefined || shown === undefined) {
     const finding =

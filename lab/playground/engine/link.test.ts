@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Action } from "../protocol.ts";
 import { decodeLink, encodeLink, type RunRecord, runUsMax } from "./link.ts";
 
-const record: RunRecord = {
+const sampleRun: RunRecord = {
   seed: 7,
   story: "reply-lost",
   actions: [
@@ -13,16 +13,16 @@ const record: RunRecord = {
   ],
   untilUs: 900,
 };
-const linkOf = (changes: Partial<RunRecord> = {}): string =>
-  encodeLink("0.5", { ...record, ...changes }) ?? "";
+const encodeSampleLink = (changes: Partial<RunRecord> = {}): string =>
+  encodeLink("0.5", { ...sampleRun, ...changes }) ?? "";
 
 test("a playground link round-trips a run's seed, story and actions through a URL fragment", () => {
-  assert.deepEqual(decodeLink("0.5", new URL(`file:///page#${linkOf()}`).hash.slice(1)), record);
+  assert.deepEqual(decodeLink("0.5", new URL(`file:///page#${encodeSampleLink()}`).hash.slice(1)), sampleRun);
   assert.equal(decodeLink("9.9", "story=leader-dies").story, "leader-dies");
 });
 
 test("a playground link that is truncated or altered at any character is refused as damaged", () => {
-  const link = linkOf();
+  const link = encodeSampleLink();
   for (let at = 0; at < link.length; at++) {
     const altered = `${link.slice(0, at)}${link[at] === "1" ? 2 : 1}${link.slice(at + 1)}`;
     for (const text of [link.slice(0, at), altered]) assert.throws(() => decodeLink("0.5", text), /damaged/);
@@ -34,20 +34,20 @@ test("a playground link with impossible actions or times is refused even if its 
   for (const changes of [
     only({ kind: "crowd", buyers: 1e6 }),
     only({ kind: "wipe", target: "catalog-1" }),
-    { actions: record.actions.toReversed() },
+    { actions: sampleRun.actions.toReversed() },
     { untilUs: 249 },
     { untilUs: runUsMax + 1 },
   ])
-    assert.throws(() => decodeLink("0.5", linkOf(changes)), /damaged/);
+    assert.throws(() => decodeLink("0.5", encodeSampleLink(changes)), /damaged/);
 });
 
 test("a playground link from another version, with an unknown story, or of excessive length is refused with a specific message", () => {
-  assert.throws(() => decodeLink("0.6", linkOf()), /made by version 0\.5/);
+  assert.throws(() => decodeLink("0.6", encodeSampleLink()), /made by version 0\.5/);
   for (const name of ["constructor", "<b>"])
     assert.throws(
       () => decodeLink("0.5", `story=${name}`),
       /^Refusal: This link names a story that does not exist/,
     );
   assert.throws(() => decodeLink("0.5", "x".repeat(1e6)), /more than 8000 characters/);
-  assert.equal(linkOf({ actions: Array(1_000).fill(record.actions[0]) }), "");
+  assert.equal(encodeSampleLink({ actions: Array(1_000).fill(sampleRun.actions[0]) }), "");
 });

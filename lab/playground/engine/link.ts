@@ -7,8 +7,8 @@
 import { crc32 } from "node:zlib";
 import {
   type Action,
-  buyersMax,
   itemNames,
+  maxAutomaticBuyers,
   processNames,
   quantityMax,
   type StoryName,
@@ -42,33 +42,33 @@ export interface RunRecord {
   readonly untilUs: number;
 }
 
-const range = (from: number, to: number): number[] =>
+const integerRange = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, i) => from + i);
-const target = [...processNames, "leader"];
+const targetNames = [...processNames, "leader"];
 
 /** The fields of each action, with their possible values. */
 const actionFields: Readonly<Record<Action["kind"], Readonly<Record<string, readonly unknown[]>>>> = {
   "look-up": { item: itemNames },
-  buy: { item: itemNames, quantity: range(1, quantityMax) },
-  crowd: { buyers: range(0, buyersMax) },
-  kill: { target },
-  restart: { target },
-  pause: { target },
-  resume: { target },
+  buy: { item: itemNames, quantity: integerRange(1, quantityMax) },
+  crowd: { buyers: integerRange(0, maxAutomaticBuyers) },
+  kill: { target: targetNames },
+  restart: { target: targetNames },
+  pause: { target: targetNames },
+  resume: { target: targetNames },
   wipe: { target: [...replicaNames, "leader"] },
-  isolate: { target },
-  cut: { a: target, b: target },
+  isolate: { target: targetNames },
+  cut: { a: targetNames, b: targetNames },
   heal: {},
   "heal-all": {},
   "next-step": {},
 };
 
-const fieldsOf = (kind: string) =>
+const fieldsOfActionKind = (kind: string) =>
   Object.hasOwn(actionFields, kind) ? Object.entries(actionFields[kind as Action["kind"]]) : undefined;
 
 /** Throws a `Refusal` if the action's kind or any of its values is not one that a link can encode. */
 export function checkAction(action: Action): void {
-  const fields = fieldsOf(action.kind);
+  const fields = fieldsOfActionKind(action.kind);
   if (fields === undefined) throw new Refusal("There is no such action.");
   for (const [name, values] of fields)
     if (!values.includes(Reflect.get(action, name)))
@@ -107,7 +107,7 @@ export function decodeLink(version: string, link: string): RunRecord {
       `This link has more than ${linkLengthMax} characters, so the playground did not make it. Copy it again.`,
     );
   if (link.startsWith("story="))
-    return { seed: 1, story: storyNamed(link.slice("story=".length)), actions: [], untilUs: 0 };
+    return { seed: 1, story: parseStoryName(link.slice("story=".length)), actions: [], untilUs: 0 };
   const [, checked = "", madeBy, seed, story, words = "", until] = linkPattern.exec(link) ?? [];
   if (madeBy === undefined || withChecksum(checked) !== link) throw damagedLinkError();
   if (madeBy !== version)
@@ -118,17 +118,22 @@ export function decodeLink(version: string, link: string): RunRecord {
   const actions = words === "" ? [] : words.split("_").map(decodeAction);
   const isOrdered = actions.every(({ atUs }, i) => atUs <= (actions[i + 1]?.atUs ?? untilUs));
   if (!isOrdered || untilUs > runUsMax) throw damagedLinkError();
-  return { seed: Number(seed), story: story === undefined ? undefined : storyNamed(story), actions, untilUs };
+  return {
+    seed: Number(seed),
+    story: story === undefined ? undefined : parseStoryName(story),
+    actions,
+    untilUs,
+  };
 }
 
-function storyNamed(name: string): StoryName {
+function parseStoryName(name: string): StoryName {
   if (Object.hasOwn(storyTitles, name)) return name as StoryName;
   throw new Refusal("This link names a story that does not exist. Choose one from the list.");
 }
 
 function decodeAction(text: string): TimedAction {
   const [at = "", kind = "", ...words] = text.split(".");
-  const fields = fieldsOf(kind)?.map(([name, values], i) => [
+  const fields = fieldsOfActionKind(kind)?.map(([name, values], i) => [
     name,
     values.find((value) => `${value}` === words[i]),
   ]);

@@ -2,7 +2,7 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import type { TestContext } from "node:test";
-import type { Action, Request, Response, StoryName, View } from "../protocol.ts";
+import type { Action, PlaygroundView, Request, Response, StoryName } from "../protocol.ts";
 
 export function openPlayground(
   t: TestContext,
@@ -16,18 +16,18 @@ export function openPlayground(
   t.after(() => child.kill());
   const exited = new AbortController();
   child.on("exit", () => exited.abort());
-  const ask = async (request: Request): Promise<View> => {
+  const ask = async (request: Request): Promise<PlaygroundView> => {
     child.send(request);
     const [response] = (await once(child, "message", { signal: exited.signal })) as [Response];
     if (response.kind === "refused") throw new Error(response.message);
     return response.view;
   };
   /** Performs a user action in the playground, then advances simulated time by `ms`. */
-  const act = async (action: Action, ms = 0): Promise<View> => {
+  const act = async (action: Action, ms = 0): Promise<PlaygroundView> => {
     await ask({ kind: "act", action });
     return await ask({ kind: "advance", ms });
   };
-  const play = async (story: StoryName, seed = 1): Promise<View> => {
+  const play = async (story: StoryName, seed = 1): Promise<PlaygroundView> => {
     let view = await ask({ kind: "start", seed, story });
     while (view.story?.state !== "ended")
       view = await (view.story?.state === "waiting"
@@ -35,7 +35,7 @@ export function openPlayground(
         : ask({ kind: "advance", ms: 1_000 }));
     return view;
   };
-  const replay = async ({ link = "" }: Pick<View, "link">): Promise<View> => {
+  const replay = async ({ link = "" }: Pick<PlaygroundView, "link">): Promise<PlaygroundView> => {
     let view = await ask({ kind: "open", link });
     while (view.replay !== undefined) view = await ask({ kind: "advance", ms: 333.3 });
     return view;

@@ -7,10 +7,14 @@ import { openPlayground } from "./playground.test-support.ts";
 const buyLamp: Action = { kind: "buy", item: "Lamp", quantity: 1 };
 const lookUpLamp: Action = { kind: "look-up", item: "Lamp" };
 const lastAnswer = ({ requests }: SystemView): string => requests.at(-1)?.answer?.text ?? "";
-const accused = ({ requests, verdict }: SystemView): readonly string[] =>
+const requestsInViolation = ({ requests, verdict }: SystemView): readonly string[] =>
   requests.filter(({ id }) => verdict.requests.includes(id)).map(({ text }) => text);
 
-const outcomes: readonly (readonly [StoryName, bazaarCaptions: RegExp, publishedVerdict: RegExp])[] = [
+const expectedStoryOutcomes: readonly (readonly [
+  StoryName,
+  bazaarCaptions: RegExp,
+  publishedVerdict: RegExp,
+])[] = [
   [
     "leader-dies",
     /stock is 10.*order-3 discards/,
@@ -32,7 +36,7 @@ const outcomes: readonly (readonly [StoryName, bazaarCaptions: RegExp, published
 longTest("the playground simulates and checks Bazaar beside the course protocol", async (t) => {
   const { ask, act, play, replay } = openPlayground(t);
 
-  for (const [name, captions, verdict] of outcomes) {
+  for (const [name, captions, verdict] of expectedStoryOutcomes) {
     await t.test(
       `in the guided story ${name}, the history checkers accept Bazaar's answers and reject those of the course protocol`,
       async () => {
@@ -46,7 +50,7 @@ longTest("the playground simulates and checks Bazaar beside the course protocol"
             published.verdict.proof ?? "",
             /stock at 9, .* Look up Lamp: (8|10) in stock.*^request \d/ms,
           );
-          assert.deepEqual(accused(published), ["Buy 1 Lamp", "Look up Lamp"]);
+          assert.deepEqual(requestsInViolation(published), ["Buy 1 Lamp", "Look up Lamp"]);
         }
       },
     );
@@ -182,7 +186,7 @@ longTest(
       "reply-lost",
     );
     assert.match(bazaar.verdict.text, /is 8, but .* leave 9/);
-    assert.deepEqual(accused(bazaar), ["Buy 1 Lamp", "Look up Lamp"]);
+    assert.deepEqual(requestsInViolation(bazaar), ["Buy 1 Lamp", "Look up Lamp"]);
     assert.doesNotMatch(
       story?.steps.map((step) => step.bazaar).join(" ") ?? "",
       /already carried out|recognised/,

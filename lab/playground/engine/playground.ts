@@ -5,12 +5,12 @@
  */
 import type { Request, Response } from "../protocol.ts";
 import { decodeLink, Refusal, type RunRecord } from "./link.ts";
-import { Run } from "./run.ts";
+import { PlaygroundRun } from "./run.ts";
 
 export class Playground {
   readonly #version: string;
-  #run: Run | undefined;
-  #previous: Promise<unknown> = Promise.resolve();
+  #run: PlaygroundRun | undefined;
+  #previousResponse: Promise<unknown> = Promise.resolve();
 
   /**
    * `version` identifies the simulated code, in up to 40 letters, digits, dots and hyphens. Links work only with the
@@ -22,8 +22,8 @@ export class Playground {
 
   /** Handles requests one after another, and never rejects. */
   handle(request: Request): Promise<Response> {
-    const response = this.#previous.then(() => this.#answer(request));
-    this.#previous = response;
+    const response = this.#previousResponse.then(() => this.#answer(request));
+    this.#previousResponse = response;
     return response;
   }
 
@@ -34,7 +34,7 @@ export class Playground {
 
   async #answer(request: Request): Promise<Response> {
     try {
-      const run = await this.#carryOut(request);
+      const run = await this.#applyRequest(request);
       return { kind: "view", view: run.view(this.#version) };
     } catch (error) {
       if (error instanceof Refusal) return { kind: "refused", message: error.message };
@@ -46,7 +46,7 @@ export class Playground {
     }
   }
 
-  async #carryOut(request: Request): Promise<Run> {
+  async #applyRequest(request: Request): Promise<PlaygroundRun> {
     if (request.kind === "open") return await this.#start(decodeLink(this.#version, request.link));
     if (request.kind === "start")
       return await this.#start({ seed: request.seed, story: request.story, actions: [], untilUs: 0 });
@@ -58,11 +58,11 @@ export class Playground {
     return run;
   }
 
-  async #start(record: RunRecord): Promise<Run> {
+  async #start(record: RunRecord): Promise<PlaygroundRun> {
     if (!Number.isSafeInteger(record.seed) || record.seed < 0)
       throw new Refusal("The seed must be an integer from 0 up.");
     this.close();
-    const run = new Run(record);
+    const run = new PlaygroundRun(record);
     this.#run = run;
     await run.start();
     return run;

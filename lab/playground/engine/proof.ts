@@ -2,11 +2,11 @@
  * Explains a checker violation in plain words for learners on the playground's page. It covers only look-ups and
  * purchases, since the playground has no other operations.
  */
-import { count } from "../../../src/protocol/process-events.ts";
-import { insufficientStock, type Operation, type Recording } from "../../check/history.ts";
+import { countWithNoun } from "../../../src/protocol/process-events.ts";
+import { insufficientStockReason, type Operation, type Recording } from "../../check/history.ts";
 import type { Contradiction } from "../../check/linearizable.ts";
 import type { DeadEnd } from "../../check/search.ts";
-import { timeline } from "../../check/timeline.ts";
+import { drawTimeline } from "../../check/timeline.ts";
 
 /** The maximum number of concurrent requests that are listed. */
 const concurrentListedMax = 6;
@@ -14,41 +14,45 @@ const concurrentListedMax = 6;
 export const requestText = ({ op, item, quantity }: Operation): string =>
   op === "read" ? `Look up ${item}` : `Buy ${quantity} ${item}`;
 
-export function proofOf(history: Recording, { violation, deadEnd }: Contradiction): string {
+export function explainViolationForLearners(
+  history: Recording,
+  { violation, deadEnd }: Contradiction,
+): string {
   // The violation was not found by the linearizability search, so its message may refer to log positions. Use the
   // default legend, which shows them.
-  if (deadEnd === undefined) return `${violation.message}\n\n${timeline(history, violation.operations)}`;
+  if (deadEnd === undefined) return `${violation.message}\n\n${drawTimeline(history, violation.operations)}`;
   return [
-    ...reasoning(deadEnd),
+    ...explainDeadEnd(deadEnd),
     "",
     "Time runs to the right. Each bar lasts from a request to its answer.",
     "A star marks the requests that the proof uses.",
     "",
-    timeline(history, violation.operations, { rowName: "request", describe }),
+    drawTimeline(history, violation.operations, { rowName: "request", describe: describeRequestAndAnswer }),
   ].join("\n");
 }
 
-function reasoning({ placed, last, state, stuck, open }: DeadEnd): readonly string[] {
+function explainDeadEnd({ placed, last, state, stuck, open }: DeadEnd): readonly string[] {
   const omitted = placed - last.length;
   return [
     "A correct shop acts as if it served one request at a time.",
     `No sequence of the requests for ${stuck.item} explains all the answers.`,
     "",
     ...(last.length > 0 ? ["This is the longest sequence that works:"] : []),
-    ...(omitted > 0 ? [`  (${count(omitted, "earlier request")})`] : []),
-    ...last.map((step) => `  ${describe(step.operation)}, leaving ${step.state.quantity}`),
+    ...(omitted > 0 ? [`  (${countWithNoun(omitted, "earlier request")})`] : []),
+    ...last.map((step) => `  ${describeRequestAndAnswer(step.operation)}, leaving ${step.state.quantity}`),
     `With the stock at ${state.quantity}, this answer must follow, but is impossible:`,
-    `  ${describe(stuck)}`,
+    `  ${describeRequestAndAnswer(stuck)}`,
     ...(open.length > 0 ? ["Serving one of these requests first does not help:"] : []),
-    ...open.slice(0, concurrentListedMax).map((operation) => `  ${describe(operation)}`),
+    ...open.slice(0, concurrentListedMax).map((operation) => `  ${describeRequestAndAnswer(operation)}`),
   ];
 }
 
-const describe = (operation: Operation): string => `${requestText(operation)}: ${answerText(operation)}`;
+const describeRequestAndAnswer = (operation: Operation): string =>
+  `${requestText(operation)}: ${answerText(operation)}`;
 
 function answerText({ op, status, number, reason, value }: Operation): string {
   if (status === null) return "outcome unknown";
   const stock = `${value?.quantity} in stock`;
-  if (status !== 200) return `refused (${reason === insufficientStock ? stock : reason})`;
+  if (status !== 200) return `refused (${reason === insufficientStockReason ? stock : reason})`;
   return op === "order" ? `confirmed as order #${number}` : stock;
 }

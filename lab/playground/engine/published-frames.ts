@@ -2,27 +2,27 @@
  * Labels the network messages of the course assignment's published protocol (lab/course), and derives captions from
  * them, because that protocol's processes emit almost no events.
  */
-import { count } from "../../../src/protocol/process-events.ts";
-import { frames } from "../../course/link.ts";
+import { countWithNoun } from "../../../src/protocol/process-events.ts";
+import { frameKinds } from "../../course/link.ts";
 import type { OrderRequest, Reply, Request } from "../../course/messages.ts";
 import type { Narrate } from "./implementation.ts";
 import { keepNewest } from "./newest.ts";
-import { type Description, routine, type SentFrame } from "./traffic.ts";
+import { type FrameDescription, routineDescription, type SentFrame } from "./traffic.ts";
 
 /** The number of requests that are remembered, to recognise their replies and repetitions. */
-const rememberedMax = 500;
+const maxRememberedRequests = 500;
 
-export class PublishedFrames {
+export class PublishedFrameLabeller {
   /** The ids of the buyers' requests for which the catalog has taken stock more than once. */
-  readonly doubled = new Set<number>();
+  readonly requestsAppliedTwice = new Set<number>();
   readonly #narrate: Narrate;
   readonly #requests: { readonly key: string; readonly request: Request }[] = [];
   /**
    * The `reference` of each recent order that the front-end has sent, and of each for which the catalog has taken
    * stock.
    */
-  readonly #sent: OrderRequest["reference"][] = [];
-  readonly #taken: OrderRequest["reference"][] = [];
+  readonly #sentReferences: OrderRequest["reference"][] = [];
+  readonly #tradedReferences: OrderRequest["reference"][] = [];
 
   constructor(narrate: Narrate) {
     this.#narrate = narrate;
@@ -33,36 +33,36 @@ export class PublishedFrames {
    * message if the leader has died.
    */
   noteTrade({ reference }: OrderRequest): void {
-    if (this.#taken.includes(reference)) this.doubled.add(Number(reference));
-    else keepNewest(this.#taken, reference, rememberedMax);
+    if (this.#tradedReferences.includes(reference)) this.requestsAppliedTwice.add(Number(reference));
+    else keepNewest(this.#tradedReferences, reference, maxRememberedRequests);
   }
 
-  describe(frame: SentFrame): Description {
+  describe(frame: SentFrame): FrameDescription {
     const { kind, body, from, to } = frame;
-    if (kind !== frames.request && kind !== frames.reply)
-      return routine(kind === frames.failed ? "error" : "hello");
-    const key = `${kind === frames.request ? [from, to] : [to, from]} ${body.varint()}`;
+    if (kind !== frameKinds.request && kind !== frameKinds.reply)
+      return routineDescription(kind === frameKinds.failed ? "error" : "hello");
+    const key = `${kind === frameKinds.request ? [from, to] : [to, from]} ${body.varint()}`;
     const content: unknown = JSON.parse(body.string());
-    if (kind === frames.reply)
-      return this.#reply(
+    if (kind === frameKinds.reply)
+      return this.#describeReply(
         content as Reply,
         this.#requests.findLast((each) => each.key === key)?.request,
         frame,
       );
-    keepNewest(this.#requests, { key, request: content as Request }, rememberedMax);
-    return this.#request(content as Request, frame);
+    keepNewest(this.#requests, { key, request: content as Request }, maxRememberedRequests);
+    return this.#describeRequest(content as Request, frame);
   }
 
-  #request(request: Request, { from, to }: SentFrame): Description {
+  #describeRequest(request: Request, { from, to }: SentFrame): FrameDescription {
     switch (request.kind) {
       case "trade":
         if (to === "catalog-1") return { label: "take stock", topic: "order" };
         this.#narrate(
-          this.#sent.includes(request.wish.reference)
+          this.#sentReferences.includes(request.wish.reference)
             ? `The front-end has no reply, so it sends the order again, to ${to}. Without an id, it looks like a new order.`
             : `The front-end sends the order to the leader, ${to}. The order has no id.`,
         );
-        keepNewest(this.#sent, request.wish.reference, rememberedMax);
+        keepNewest(this.#sentReferences, request.wish.reference, maxRememberedRequests);
         return { label: `${request.wish.quantity} ${request.wish.name}`, topic: "order", role: "order" };
       case "record":
         this.#narrate(`${from} writes order #${request.order.number} to its log.`);
@@ -85,9 +85,9 @@ export class PublishedFrames {
     }
   }
 
-  #reply(reply: Reply, request: Request | undefined, { from, to }: SentFrame): Description {
+  #describeReply(reply: Reply, request: Request | undefined, { from, to }: SentFrame): FrameDescription {
     if (reply.kind === "orders") {
-      const label = count(reply.orders.length, "order");
+      const label = countWithNoun(reply.orders.length, "order");
       this.#narrate(
         `${to} asks for the orders after its own last one, and gets ${label}. Nobody compares the logs with the stock.`,
       );
@@ -97,7 +97,7 @@ export class PublishedFrames {
       case "trade":
         if (to === "frontend-1") return { label: "reply", topic: "order", role: "reply" };
         if (reply.kind !== "item") return { label: "refused", topic: "order" };
-        this.#stockTaken(request.wish, to, reply.item.quantity);
+        this.#narrateStockTaken(request.wish, to, reply.item.quantity);
         return { label: "taken", topic: "order" };
       case "record":
         this.#narrate(`The replica ${from} confirms its copy of order #${request.order.number}.`);
@@ -112,8 +112,8 @@ export class PublishedFrames {
     }
   }
 
-  #stockTaken({ name, quantity, reference }: OrderRequest, replica: string, left: number): void {
-    const again = this.doubled.has(Number(reference)) ? " again, for the same order" : "";
+  #narrateStockTaken({ name, quantity, reference }: OrderRequest, replica: string, left: number): void {
+    const again = this.requestsAppliedTwice.has(Number(reference)) ? " again, for the same order" : "";
     this.#narrate(`${replica} has taken ${quantity} ${name} from the catalog's stock${again}: ${left} left.`);
   }
 }

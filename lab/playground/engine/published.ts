@@ -3,33 +3,41 @@
  * Bazaar.
  */
 import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
-import { readLines } from "../../course/files.ts";
+import { parseJsonLines } from "../../course/files.ts";
 import type { FrontEnd } from "../../course/frontend.ts";
 import type { CourseItem, CourseOrder } from "../../course/messages.ts";
 import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../../course/processes.ts";
 import { simulatedCluster as cluster } from "../../sim/modules/net.ts";
 import { removeTextFile, textAt } from "../../sim/modules/text-files.ts";
 import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
-import { entriesMax, type Implementation, type Narrate, type Statuses } from "./implementation.ts";
-import { PublishedFrames } from "./published-frames.ts";
-import { addressOf, market, replicaNames, roleOf } from "./shop.ts";
-import type { Description, SentFrame } from "./traffic.ts";
+import {
+  maxShownLogEntries,
+  type Narrate,
+  type ProcessStatuses,
+  type SystemImplementation,
+} from "./implementation.ts";
+import { PublishedFrameLabeller } from "./published-frames.ts";
+import { addressOf, playgroundMarket, replicaNames, roleOf } from "./shop.ts";
+import type { FrameDescription, SentFrame } from "./traffic.ts";
 
 const logFile = (name: ProcessName): string => `/${name}/orders.log`;
 
-export class PublishedProtocol implements Implementation {
+export class PublishedProtocol implements SystemImplementation {
   readonly engine = "course";
-  readonly #frames: PublishedFrames;
+  readonly #frames: PublishedFrameLabeller;
   /** A cache of each replica's parsed log entries, with the file text that they were parsed from. */
-  readonly #logs = new Map<ProcessName, { readonly text: string; readonly entries: readonly EntryView[] }>();
-  #cached: FrontEnd["cached"] = new Map();
+  readonly #parsedLogs = new Map<
+    ProcessName,
+    { readonly text: string; readonly entries: readonly EntryView[] }
+  >();
+  #frontendCache: FrontEnd["cached"] = new Map();
 
   constructor(narrate: Narrate) {
-    this.#frames = new PublishedFrames(narrate);
+    this.#frames = new PublishedFrameLabeller(narrate);
   }
 
   get doubled(): ReadonlySet<number> {
-    return this.#frames.doubled;
+    return this.#frames.requestsAppliedTwice;
   }
 
   async start(name: ProcessName, host: ProcessHost): Promise<RunningProcess> {
@@ -38,36 +46,39 @@ export class PublishedProtocol implements Implementation {
     const peers = { orders: replicaNames.map(addressOf), catalog: addressOf("catalog-1") };
     const role = roleOf(name);
     if (role === "catalog")
-      return await startCourseCatalog({ role, ...common, listen, market }, (wish) =>
+      return await startCourseCatalog({ role, ...common, listen, market: playgroundMarket }, (wish) =>
         this.#frames.noteTrade(wish),
       );
     if (role === "order") return await startCourseOrder({ role, ...common, ...peers }, host);
-    const cache = market.items.length;
-    const frontend = await startCourseFrontend({ role, ...common, ...peers, listen, cache, market }, host);
-    this.#cached = frontend.cached;
+    const cache = playgroundMarket.items.length;
+    const frontend = await startCourseFrontend(
+      { role, ...common, ...peers, listen, cache, market: playgroundMarket },
+      host,
+    );
+    this.#frontendCache = frontend.cached;
     return frontend;
   }
 
   exited(name: ProcessName): void {
-    if (name === "frontend-1") this.#cached = new Map();
+    if (name === "frontend-1") this.#frontendCache = new Map();
   }
 
   wipe(name: ProcessName): void {
     removeTextFile(logFile(name));
   }
 
-  describe(frame: SentFrame): Description {
+  describe(frame: SentFrame): FrameDescription {
     return this.#frames.describe(frame);
   }
 
-  leader(statuses: Statuses): ProcessName | undefined {
+  leader(statuses: ProcessStatuses): ProcessName | undefined {
     const id = statuses.get("frontend-1")?.leader;
     return replicaNames.find((name) => addressOf(name).id === id);
   }
 
   cache(): CacheView {
-    const items = market.items.flatMap(({ name }) => {
-      const body = this.#cached.get(name)?.body as { readonly data: StockView } | undefined;
+    const items = playgroundMarket.items.flatMap(({ name }) => {
+      const body = this.#frontendCache.get(name)?.body as { readonly data: StockView } | undefined;
       return body === undefined ? [] : [{ item: name, quantity: body.data.quantity }];
     });
     return { items, lease: undefined };
@@ -75,21 +86,21 @@ export class PublishedProtocol implements Implementation {
 
   entries(name: ProcessName): readonly EntryView[] {
     const text = textAt(logFile(name)) ?? "";
-    const known = this.#logs.get(name);
+    const known = this.#parsedLogs.get(name);
     if (known?.text === text) return known.entries;
     const lines = text.split("\n").filter((line) => line !== "");
-    const skipped = Math.max(0, lines.length - entriesMax);
+    const skipped = Math.max(0, lines.length - maxShownLogEntries);
     const entries = lines.slice(skipped).map((line, i): EntryView => {
       const { number, quantity, name: item, reference } = JSON.parse(line) as CourseOrder;
       const label = `order #${number}: ${quantity} ${item}`;
       return { index: skipped + i + 1, term: undefined, kind: "order", label, requests: [Number(reference)] };
     });
-    this.#logs.set(name, { text, entries });
+    this.#parsedLogs.set(name, { text, entries });
     return entries;
   }
 
   stock(): readonly StockView[] {
-    const [stored] = readLines<readonly CourseItem[]>(textAt("/catalog-1/stock.json") ?? "").lines;
-    return (stored ?? market.items).map(({ name, quantity }) => ({ item: name, quantity }));
+    const [stored] = parseJsonLines<readonly CourseItem[]>(textAt("/catalog-1/stock.json") ?? "").lines;
+    return (stored ?? playgroundMarket.items).map(({ name, quantity }) => ({ item: name, quantity }));
   }
 }

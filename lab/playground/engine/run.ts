@@ -2,7 +2,7 @@
  * One playground run, which simulates Bazaar and the course protocol side by side. It is deterministic: only the seed
  * and the timed actions affect it, not the step size in which time advances, nor calls of `view`.
  */
-import type { Action, SystemName, View } from "../protocol.ts";
+import type { Action, PlaygroundView, SystemName } from "../protocol.ts";
 import { Bazaar } from "./bazaar.ts";
 import {
   checkAction,
@@ -15,7 +15,7 @@ import {
 } from "./link.ts";
 import { PublishedProtocol } from "./published.ts";
 import { StoryPlayer } from "./story-player.ts";
-import { networkConditions, System } from "./system.ts";
+import { networkConditions, SimulatedSystem } from "./system.ts";
 
 /**
  * The most simulated time, in microseconds, that one request of the page may advance, so that the web worker stays
@@ -26,11 +26,11 @@ const advanceUsMax = 1e6;
  * The most unanswered requests that the user may have at once. The linearizability search grows quickly with the number
  * of concurrent requests.
  */
-const pendingMax = 12;
+const maxPendingUserRequests = 12;
 
-export class Run {
+export class PlaygroundRun {
   readonly #record: RunRecord;
-  readonly #systems: Readonly<Record<SystemName, System>>;
+  readonly #systems: Readonly<Record<SystemName, SimulatedSystem>>;
   readonly #actions: TimedAction[] = [];
   #story: StoryPlayer | undefined;
   #nowUs = 0;
@@ -43,8 +43,8 @@ export class Run {
   constructor(record: RunRecord) {
     this.#record = record;
     this.#systems = {
-      bazaar: new System(record.seed, (processes, narrate) => new Bazaar(processes, narrate)),
-      published: new System(record.seed, (_, narrate) => new PublishedProtocol(narrate)),
+      bazaar: new SimulatedSystem(record.seed, (processes, narrate) => new Bazaar(processes, narrate)),
+      published: new SimulatedSystem(record.seed, (_, narrate) => new PublishedProtocol(narrate)),
     };
   }
 
@@ -60,24 +60,26 @@ export class Run {
 
   act(action: Action): void {
     checkAction(action);
-    this.#checkTime();
+    this.#assertTimeRemains();
     if (this.#actions.length >= runLimits.actions)
       throw new Refusal(`A run takes at most ${runLimits.actions} actions. Start a new one.`);
-    const obstacle = this.#obstacleTo(action);
+    const obstacle = this.#reasonToRefuse(action);
     if (obstacle !== undefined) throw new Refusal(obstacle);
     this.#isReplaying = false;
-    this.#carryOut(action);
+    this.#applyAction(action);
   }
 
-  #checkTime(): void {
+  #assertTimeRemains(): void {
     if (this.#nowUs >= runUsMax)
       throw new Refusal(`A run ends after ${runLimits.minutes} simulated minutes. Start a new one.`);
   }
 
-  #obstacleTo({ kind }: Action): string | undefined {
-    const isBusy = Object.values(this.#systems).some(({ buyers }) => buyers.pending.size >= pendingMax);
+  #reasonToRefuse({ kind }: Action): string | undefined {
+    const isBusy = Object.values(this.#systems).some(
+      ({ buyers }) => buyers.pending.size >= maxPendingUserRequests,
+    );
     if (isBusy && (kind === "buy" || kind === "look-up"))
-      return `${pendingMax} of your requests are unanswered. Let some time pass before the next.`;
+      return `${maxPendingUserRequests} of your requests are unanswered. Let some time pass before the next.`;
     const state = this.#story?.state ?? "ended";
     if (kind !== "next-step")
       return state === "ended" ? undefined : "Finish the story first, or start a run without one.";
@@ -85,24 +87,25 @@ export class Run {
     return state === "running" ? "This step has not ended yet." : "There is no next step.";
   }
 
-  #carryOut(action: Action): void {
+  #applyAction(action: Action): void {
     this.#actions.push({ atUs: this.#nowUs, action });
     if (action.kind === "next-step") this.#story?.beginStep();
     else for (const system of Object.values(this.#systems)) system.act(action);
   }
 
-  get #nextRecorded(): TimedAction | undefined {
+  get #nextRecordedAction(): TimedAction | undefined {
     return this.#record.actions[this.#actions.length];
   }
 
   #replayDueActions(): void {
     while (
-      this.#nextRecorded?.atUs === this.#nowUs &&
-      this.#obstacleTo(this.#nextRecorded.action) === undefined
+      this.#nextRecordedAction?.atUs === this.#nowUs &&
+      this.#reasonToRefuse(this.#nextRecordedAction.action) === undefined
     )
-      this.#carryOut(this.#nextRecorded.action);
+      this.#applyAction(this.#nextRecordedAction.action);
     const isOver = this.#nowUs >= this.#record.untilUs;
-    const isStuck = this.#nextRecorded?.atUs === this.#nowUs || (this.#moving.length === 0 && !isOver);
+    const isStuck =
+      this.#nextRecordedAction?.atUs === this.#nowUs || (this.#runningSystems.length === 0 && !isOver);
     if (isStuck || isOver) this.#isReplaying = false;
     if (isStuck)
       throw new Refusal(
@@ -111,16 +114,19 @@ export class Run {
   }
 
   /** The systems whose simulated clock is running. */
-  get #moving(): readonly System[] {
+  get #runningSystems(): readonly SimulatedSystem[] {
     const story = this.#story;
-    return story === undefined || story.state === "ended" ? Object.values(this.#systems) : story.playing;
+    return story === undefined || story.state === "ended"
+      ? Object.values(this.#systems)
+      : story.systemsStillInStep;
   }
 
   async advance(ms: number, stopsAtMessage = false): Promise<void> {
-    this.#checkTime();
+    this.#assertTimeRemains();
     const endUs = Math.min(this.#nowUs + Math.min(Math.ceil(ms * 1_000), advanceUsMax), runUsMax);
     const { bazaar, published } = this.#systems;
-    const sent = (): number => bazaar.traffic.notableCount + published.traffic.notableCount;
+    const sent = (): number =>
+      bazaar.traffic.nonRoutineMessageCount + published.traffic.nonRoutineMessageCount;
     const sentBefore = sent();
     const stepUs = stopsAtMessage ? 1_000 : advanceUsMax;
     while (this.#nowUs < endUs && sent() === sentBefore)
@@ -128,11 +134,11 @@ export class Run {
   }
 
   async advanceToMessage(skipsRoutine: boolean): Promise<void> {
-    this.#checkTime();
+    this.#assertTimeRemains();
     // The minimum network latency. Advancing by at most this much cannot skip over a message's whole flight.
     const safeUs = networkConditions.fastMs * 1_000;
     for (let passedUs = 0; passedUs < advanceUsMax; passedUs += safeUs) {
-      const waitsUs = this.#moving.flatMap(({ traffic, nowMs }) =>
+      const waitsUs = this.#runningSystems.flatMap(({ traffic, nowMs }) =>
         traffic.inFlight.flatMap(({ view: { arrivesMs, topic } }) =>
           arrivesMs === undefined || (skipsRoutine && topic === "routine")
             ? []
@@ -148,27 +154,29 @@ export class Run {
   /** Advances simulated time to `endUs`. Returns false if it stopped because a story's step or the replay has ended. */
   async #advanceTo(endUs: number): Promise<boolean> {
     while (this.#nowUs < Math.min(endUs, runUsMax)) {
-      const systems = this.#moving;
+      const systems = this.#runningSystems;
       if (systems.length === 0) return false;
       const story = this.#story?.state === "running" ? this.#story : undefined;
       const tickUs = story === undefined ? runUsMax : (Math.floor(this.#nowUs / 1_000) + 1) * 1_000;
-      const replayUs = this.#isReplaying ? (this.#nextRecorded?.atUs ?? this.#record.untilUs) : runUsMax;
+      const replayUs = this.#isReplaying
+        ? (this.#nextRecordedAction?.atUs ?? this.#record.untilUs)
+        : runUsMax;
       const nextUs = Math.min(endUs, tickUs, replayUs);
       for (const system of systems) await system.advance(nextUs - this.#nowUs);
       this.#nowUs = nextUs;
       if (nextUs === tickUs) story?.tick();
-      if (!this.#goesOn(story)) return false;
+      if (!this.#shouldKeepAdvancing(story)) return false;
     }
     return true;
   }
 
-  #goesOn(story: StoryPlayer | undefined): boolean {
+  #shouldKeepAdvancing(story: StoryPlayer | undefined): boolean {
     if (!this.#isReplaying) return story === undefined || story.state === "running";
     this.#replayDueActions();
     return this.#isReplaying;
   }
 
-  view(version: string): View {
+  view(version: string): PlaygroundView {
     const { bazaar, published } = this.#systems;
     const record = this.#isReplaying
       ? this.#record

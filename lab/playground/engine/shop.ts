@@ -6,7 +6,7 @@ import { type ItemName, itemNames, type ProcessName, processNames } from "../pro
 /** The automatic buyers buy only rope, so that the user can follow the stock of the other items undisturbed. */
 const initialStock: Readonly<Record<ItemName, number>> = { Lamp: 10, Rope: 5_000, Vase: 1 };
 
-export const market: MarketDefinition = {
+export const playgroundMarket: MarketDefinition = {
   name: "playground",
   resource: "items",
   currency: "USD",

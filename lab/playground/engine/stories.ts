@@ -6,11 +6,11 @@
 import { present } from "../../../src/lib/assert.ts";
 import type { ProcessName, StoryName, StoryView, SystemName, VerdictView } from "../protocol.ts";
 import { replicaNames } from "./shop.ts";
-import type { System } from "./system.ts";
-import type { Description, Message } from "./traffic.ts";
+import type { SimulatedSystem } from "./system.ts";
+import type { FrameDescription, Message } from "./traffic.ts";
 
-export interface Scene {
-  readonly system: System;
+export interface StoryScene {
+  readonly system: SimulatedSystem;
   /** The replica that led when the story began. */
   readonly leader: ProcessName;
   /** The in-flight network message that the story's fault will hit, once the script has found it. */
@@ -19,13 +19,13 @@ export interface Scene {
 }
 
 /** A story step as a generator function. Each `yield` lets one simulated millisecond pass. */
-export type Script = Generator<void, void, void>;
+export type StepScript = Generator<void, void, void>;
 
 interface Step {
   readonly title: string;
   /** If true, this step's captions also include the sentences about the front-end's cache. */
   readonly concernsCache?: true;
-  play(scene: Scene): Script;
+  play(scene: StoryScene): StepScript;
 }
 
 export interface Story extends Pick<StoryView, "introduction" | "assumption"> {
@@ -37,11 +37,11 @@ export interface Story extends Pick<StoryView, "introduction" | "assumption"> {
   readonly reasons: Readonly<Record<SystemName, Partial<Record<VerdictView["kind"], string>>>>;
 }
 
-function* wait(ms: number): Script {
+function* wait(ms: number): StepScript {
   for (let left = ms; left > 0; left--) yield;
 }
 
-function* untilAnswered({ system }: Scene): Script {
+function* untilAnswered({ system }: StoryScene): StepScript {
   while (system.buyers.pending.size > 0) yield;
   // Let the slower follower catch up, and the request's trace complete.
   yield* wait(110);
@@ -50,7 +50,7 @@ function* untilAnswered({ system }: Scene): Script {
 /**
  * Orders a lamp, and lets time pass until the first network message with this `role` is about halfway to its receiver.
  */
-function* orderUntil(role: Description["role"], scene: Scene): Script {
+function* orderAndWaitForMessage(role: FrameDescription["role"], scene: StoryScene): StepScript {
   scene.system.act({ kind: "buy", item: "Lamp", quantity: 1 });
   while (scene.target === undefined) {
     yield;
@@ -59,7 +59,7 @@ function* orderUntil(role: Description["role"], scene: Scene): Script {
   yield* wait(4);
 }
 
-function* crash({ system, leader, say }: Scene): Script {
+function* crashLeader({ system, leader, say }: StoryScene): StepScript {
   const sent = system.traffic.inFlight.filter(({ view }) => view.from === leader);
   for (const { channel } of sent) system.traffic.breakChannel(channel);
   system.act({ kind: "kill", target: leader });
@@ -68,11 +68,11 @@ function* crash({ system, leader, say }: Scene): Script {
   yield;
 }
 
-function sayStock({ system, say }: Scene): void {
+function narrateStock({ system, say }: StoryScene): void {
   say(`The stock is ${system.implementation.stock().find(({ item }) => item === "Lamp")?.quantity}.`);
 }
 
-function sayLogs({ system, leader, say }: Scene): void {
+function narrateLogs({ system, leader, say }: StoryScene): void {
   const ordersOf = (name: ProcessName): readonly string[] =>
     system.implementation.entries(name).flatMap(({ kind, label }) => (kind === "order" ? label : []));
   const others = replicaNames.filter((name) => name !== leader).flatMap(ordersOf);
@@ -80,7 +80,7 @@ function sayLogs({ system, leader, say }: Scene): void {
     if (!others.includes(label)) say(`Only ${leader} has “${label}” in its log.`);
 }
 
-function sayCache({ system, say }: Scene): void {
+function narrateCache({ system, say }: StoryScene): void {
   const { items, lease } = system.implementation.cache();
   if (items[0] === undefined) return say("The cache is empty.");
   const limit = lease
@@ -89,15 +89,15 @@ function sayCache({ system, say }: Scene): void {
   return say(`The cache says ${items[0].quantity}. The front-end uses that ${limit}.`);
 }
 
-function* lookUp(scene: Scene): Script {
+function* lookUp(scene: StoryScene): StepScript {
   scene.system.act({ kind: "look-up", item: "Lamp" });
   yield* untilAnswered(scene);
 }
 
-const retry: Step = { title: "The front-end tries again, with a new leader", play: untilAnswered };
-const finalLookUp: Step = { title: "The buyer ordered 1 of 10 lamps. How many are left?", play: lookUp };
+const retryStep: Step = { title: "The front-end tries again, with a new leader", play: untilAnswered };
+const finalLookUpStep: Step = { title: "The buyer ordered 1 of 10 lamps. How many are left?", play: lookUp };
 
-const leaderDies: Story = {
+const leaderDiesStory: Story = {
   reasons: {
     bazaar: {
       holds: "Stock is taken only when most replicas have the order, so the first attempt had no effect.",
@@ -125,24 +125,24 @@ const leaderDies: Story = {
     {
       title: "The leader dies before its copies arrive",
       *play(scene) {
-        yield* crash(scene);
-        sayStock(scene);
+        yield* crashLeader(scene);
+        narrateStock(scene);
       },
     },
-    retry,
+    retryStep,
     {
       title: "The old leader starts again",
       *play(scene) {
         scene.system.act({ kind: "restart", target: scene.leader });
         yield* wait(800);
-        sayStock(scene);
+        narrateStock(scene);
       },
     },
-    finalLookUp,
+    finalLookUpStep,
   ],
 };
 
-const replyLost: Story = {
+const replyLostStory: Story = {
   reasons: {
     bazaar: {
       holds:
@@ -160,14 +160,17 @@ const replyLost: Story = {
     text: "Its leader may crash after it has notified all replicas. Another published system returns an error instead of repeating.",
   },
   steps: [
-    { title: "A buyer orders a lamp, and the leader replies", play: (scene) => orderUntil("reply", scene) },
-    { title: "The leader dies, and its reply is lost", play: crash },
-    retry,
-    finalLookUp,
+    {
+      title: "A buyer orders a lamp, and the leader replies",
+      play: (scene) => orderAndWaitForMessage("reply", scene),
+    },
+    { title: "The leader dies, and its reply is lost", play: crashLeader },
+    retryStep,
+    finalLookUpStep,
   ],
 };
 
-const invalidationLost: Story = {
+const invalidationLostStory: Story = {
   reasons: {
     bazaar: {
       holds:
@@ -189,13 +192,13 @@ const invalidationLost: Story = {
       title: "A buyer looks up the lamps",
       *play(scene) {
         yield* lookUp(scene);
-        sayCache(scene);
+        narrateCache(scene);
       },
     },
     {
       title: "The buyer orders one, and the invalidation is sent",
       concernsCache: true,
-      play: (scene) => orderUntil("invalidation", scene),
+      play: (scene) => orderAndWaitForMessage("invalidation", scene),
     },
     {
       title: "The connection fails silently, and the invalidation is lost",
@@ -207,7 +210,7 @@ const invalidationLost: Story = {
         yield* wait(700);
         if (scene.system.buyers.pending.size > 0)
           scene.say("The order's reply has not arrived either, so the buyer still waits.");
-        sayCache(scene);
+        narrateCache(scene);
       },
     },
     {
@@ -217,15 +220,15 @@ const invalidationLost: Story = {
         if (payload.kind === "bytes") payload.socket.destroy();
         yield* wait(200);
         yield* untilAnswered(scene);
-        sayStock(scene);
-        sayCache(scene);
+        narrateStock(scene);
+        narrateCache(scene);
       },
     },
-    finalLookUp,
+    finalLookUpStep,
   ],
 };
 
-const leaderReturns: Story = {
+const leaderReturnsStory: Story = {
   reasons: {
     bazaar: {
       holds:
@@ -246,29 +249,29 @@ const leaderReturns: Story = {
     {
       title: "A buyer orders a lamp, and the leader is paused",
       *play(scene) {
-        yield* orderUntil("order", scene);
+        yield* orderAndWaitForMessage("order", scene);
         scene.system.act({ kind: "pause", target: scene.leader });
         scene.say(`${scene.leader} is paused, so the order will wait there unread.`);
       },
     },
-    retry,
+    retryStep,
     {
       title: "The old leader wakes up",
       *play(scene) {
         scene.system.act({ kind: "resume", target: scene.leader });
         scene.say(`${scene.leader} reads the order that has waited for it.`);
         yield* wait(500);
-        sayLogs(scene);
-        sayStock(scene);
+        narrateLogs(scene);
+        narrateStock(scene);
       },
     },
-    finalLookUp,
+    finalLookUpStep,
   ],
 };
 
 export const stories: Readonly<Record<StoryName, Story>> = {
-  "leader-dies": leaderDies,
-  "reply-lost": replyLost,
-  "invalidation-lost": invalidationLost,
-  "leader-returns": leaderReturns,
+  "leader-dies": leaderDiesStory,
+  "reply-lost": replyLostStory,
+  "invalidation-lost": invalidationLostStory,
+  "leader-returns": leaderReturnsStory,
 };

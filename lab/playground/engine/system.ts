@@ -6,10 +6,16 @@ import { unreachable } from "../../../src/lib/assert.ts";
 import type { ClusterStatus, ProcessStatus } from "../../../src/protocol/process.ts";
 import { describeProcesses, type ProcessEvents, SimProcess } from "../../sim/world/process.ts";
 import { World } from "../../sim/world/world.ts";
-import { type Action, type ProcessName, processNames, type SystemView, type Target } from "../protocol.ts";
+import {
+  type Action,
+  type ProcessName,
+  type ProcessTarget,
+  processNames,
+  type SystemView,
+} from "../protocol.ts";
 import { Buyers } from "./buyers.ts";
-import type { Implementation, Narrate, Processes } from "./implementation.ts";
-import { addressOf, market, replicaNames, roleOf } from "./shop.ts";
+import type { Narrate, Processes, SystemImplementation } from "./implementation.ts";
+import { addressOf, playgroundMarket, replicaNames, roleOf } from "./shop.ts";
 import { Timeline } from "./timeline.ts";
 import { Traffic } from "./traffic.ts";
 
@@ -18,15 +24,15 @@ import { Traffic } from "./traffic.ts";
  * fragmented.
  */
 export const networkConditions = { fastMs: 8, slowMs: 10, splitChance: 0 } as const;
-const readyWithinMs = 10_000;
+const startupTimeoutMs = 10_000;
 /** How long a system runs after startup before the user sees it, so that the front-end has obtained its lease. */
 const settleMs = 300;
 const restartAfterMs = 500;
 
-type ProcessAction = Extract<Action, { target: Target }>["kind"];
+type ProcessAction = Extract<Action, { target: ProcessTarget }>["kind"];
 
-export class System {
-  readonly implementation: Implementation;
+export class SimulatedSystem {
+  readonly implementation: SystemImplementation;
   readonly processes: Processes;
   readonly buyers: Buyers;
   readonly traffic: Traffic;
@@ -36,11 +42,11 @@ export class System {
   readonly #timeline: Timeline;
   readonly #highestPosition = { value: 0 };
   readonly #statuses = new Map<ProcessName, ProcessStatus>();
-  readonly #starts = new Map<ProcessName, number>();
+  readonly #startCounts = new Map<ProcessName, number>();
   /** The simulated time at which startup finished. All times shown on the page are relative to it. */
   #readyMs = 0;
 
-  constructor(seed: number, implement: (processes: Processes, narrate: Narrate) => Implementation) {
+  constructor(seed: number, implement: (processes: Processes, narrate: Narrate) => SystemImplementation) {
     this.#world = new World(seed);
     const { schedule, network } = this.#world;
     const narrate: Narrate = (sentence, topic) => this.onNarration?.(sentence, topic);
@@ -51,7 +57,7 @@ export class System {
     this.buyers = new Buyers(schedule, narrate, this.implementation.doubled);
     this.traffic = new Traffic(
       (frame) => this.implementation.describe(frame),
-      (name) => this.#askStatus(name),
+      (name) => this.#refreshStatus(name),
     );
     this.#timeline = new Timeline(
       schedule,
@@ -76,7 +82,9 @@ export class System {
     for (const name of processNames) this.#start(name);
     const all = Object.values(this.processes);
     const isReady = (): boolean => all.every((process) => process.isReady);
-    await this.#world.until("all processes are ready", readyWithinMs, isReady, () => describeProcesses(all));
+    await this.#world.runUntil("all processes are ready", startupTimeoutMs, isReady, () =>
+      describeProcesses(all),
+    );
     await this.advance(settleMs * 1_000);
     this.#timeline.events.length = 0;
     this.#readyMs = this.nowMs;
@@ -109,32 +117,33 @@ export class System {
       case "crowd":
         return this.buyers.setCrowd(action.buyers);
       case "cut":
-        return this.#cut(this.#resolve(action.a), this.#resolve(action.b));
+        return this.#cut(this.#resolveTarget(action.a), this.#resolveTarget(action.b));
       case "heal":
         return this.#heal();
       case "heal-all":
         for (const name of processNames)
-          this.#actOn(name, this.processes[name].machine.isRunning ? "resume" : "restart");
+          this.#applyToProcess(name, this.processes[name].machine.isRunning ? "resume" : "restart");
         return this.#heal();
       default:
-        for (const name of this.#targetsOf(action.kind, action.target)) this.#actOn(name, action.kind);
+        for (const name of this.#processesForAction(action.kind, action.target))
+          this.#applyToProcess(name, action.kind);
     }
   }
 
-  #targetsOf(kind: ProcessAction, target: Target): readonly ProcessName[] {
+  #processesForAction(kind: ProcessAction, target: ProcessTarget): readonly ProcessName[] {
     const stopped = replicaNames.filter((name) => {
       const { isRunning, isPaused } = this.processes[name].machine;
       return (kind === "restart" && !isRunning) || (kind === "resume" && isPaused);
     });
     if (target === "leader" && stopped.length > 0) return stopped;
-    return processNames.filter((name) => name === this.#resolve(target));
+    return processNames.filter((name) => name === this.#resolveTarget(target));
   }
 
-  #resolve(target: Target): ProcessName | undefined {
+  #resolveTarget(target: ProcessTarget): ProcessName | undefined {
     return target === "leader" ? this.leader : target;
   }
 
-  #actOn(name: ProcessName, kind: ProcessAction): void {
+  #applyToProcess(name: ProcessName, kind: ProcessAction): void {
     const { machine } = this.processes[name];
     switch (kind) {
       case "kill":
@@ -165,7 +174,7 @@ export class System {
 
   #start(name: ProcessName): void {
     if (this.processes[name].machine.isRunning) return;
-    this.#starts.set(name, (this.#starts.get(name) ?? 0) + 1);
+    this.#startCounts.set(name, (this.#startCounts.get(name) ?? 0) + 1);
     this.processes[name].start();
   }
 
@@ -173,13 +182,13 @@ export class System {
     if (!this.processes[name].machine.isRunning) return;
     this.processes[name].kill();
     this.#timeline.add(name, { kind: "process-killed" });
-    this.#exited(name);
+    this.#handleExit(name);
   }
 
-  #exited(name: ProcessName): void {
+  #handleExit(name: ProcessName): void {
     this.#statuses.delete(name);
     this.implementation.exited?.(name);
-    this.#timeline.exited(name);
+    this.#timeline.recordExit(name);
   }
 
   #isCut(from: ProcessName, to: ProcessName): boolean {
@@ -204,17 +213,17 @@ export class System {
       highestPosition: this.#highestPosition,
       emitted: (_, event) => {
         this.#timeline.add(name, event);
-        this.#askStatus(name);
+        this.#refreshStatus(name);
         this.implementation.emitted?.(name, event);
       },
       died: (_, error) => {
         this.#timeline.add(name, { kind: "warning", message: `exited, and is restarted: ${error}` });
-        this.#exited(name);
+        this.#handleExit(name);
         this.#world.schedule.after(restartAfterMs, () => this.#start(name));
       },
       refused: (_, { message }) => {
         this.#timeline.add(name, { kind: "process-failed", message });
-        this.#exited(name);
+        this.#handleExit(name);
       },
     };
     return new SimProcess(addressOf(name), this.#world.network, events, async (host) => {
@@ -224,7 +233,7 @@ export class System {
       const startedMs = this.nowMs;
       const running = await this.implementation.start(name, host);
       this.#timeline.add(name, { kind: "process-ready", tookMs: Math.round(this.nowMs - startedMs) });
-      this.#askStatus(name);
+      this.#refreshStatus(name);
       return running;
     });
   }
@@ -234,7 +243,7 @@ export class System {
    * the process. `view` must not ask instead: a status request makes a replica flush its store, so the page's frame
    * rate would change the run.
    */
-  #askStatus(name: ProcessName): void {
+  #refreshStatus(name: ProcessName): void {
     const process = this.processes[name];
     if (process.machine.isPaused) return;
     this.#world.schedule.runOn(process.machine, 0, "input", () => {
@@ -244,7 +253,7 @@ export class System {
 
   view(): SystemView {
     const { implementation, buyers } = this;
-    const cluster = this.#status();
+    const cluster = this.#clusterStatus();
     const sinceReady = (ms: number): number => ms - this.#readyMs;
     return {
       nowMs: sinceReady(this.nowMs),
@@ -271,8 +280,8 @@ export class System {
     };
   }
 
-  #status(): ClusterStatus {
-    const processes = processNames.map((name) => this.#statusOf(name));
+  #clusterStatus(): ClusterStatus {
+    const processes = processNames.map((name) => this.#processStatus(name));
     const leader = this.leader ?? null;
     const term = processes.find(({ name }) => name === leader)?.term ?? 0;
     const cuts = processNames.flatMap((from) =>
@@ -280,8 +289,8 @@ export class System {
     );
     const { engine } = this.implementation;
     return {
-      market: market.name,
-      resource: market.resource,
+      market: playgroundMarket.name,
+      resource: playgroundMarket.resource,
       engine,
       leader,
       term,
@@ -290,7 +299,7 @@ export class System {
     };
   }
 
-  #statusOf(name: ProcessName): ClusterStatus["processes"][number] {
+  #processStatus(name: ProcessName): ClusterStatus["processes"][number] {
     const { machine, isReady } = this.processes[name];
     const { id, host, port } = addressOf(name);
     const { hashes: _, rssBytes: __, ...status } = this.#statuses.get(name) ?? { rssBytes: 0 };
@@ -300,7 +309,7 @@ export class System {
       ...{ name, role: roleOf(name), id, pid: null, address: host, port },
       up: machine.isRunning,
       life: machine.isPaused ? "paused" : phase,
-      restarts: (this.#starts.get(name) ?? 1) - 1,
+      restarts: (this.#startCounts.get(name) ?? 1) - 1,
     };
   }
 }

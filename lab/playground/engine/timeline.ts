@@ -7,7 +7,7 @@ import { RequestTraces } from "../../../src/cli/output/request-traces.ts";
 import { stepLines } from "../../../src/cli/output/trace-text.ts";
 import { isRequestEvent } from "../../../src/protocol/request-events.ts";
 import type { TimelineEvent } from "../../../src/protocol/timeline.ts";
-import type { ShownEvent } from "../../../src/ui/model/frames.ts";
+import type { FormattedEvent } from "../../../src/ui/model/frames.ts";
 import type { Schedule } from "../../sim/machines/schedule.ts";
 import type { BuyerRequest } from "./buyers.ts";
 import { keepNewest } from "./newest.ts";
@@ -17,9 +17,9 @@ const eventsMax = 30;
  * The delays after a reply at which finished traces are collected. A read's trace is complete at once; an order's waits
  * 100 ms for the slowest replica.
  */
-const completeAfterMs = [0, 101] as const;
+const traceCollectionDelaysMs = [0, 101] as const;
 
-function toShownEvent(timed: TimelineEvent): ShownEvent {
+function toShownEvent(timed: TimelineEvent): FormattedEvent {
   const { event } = timed;
   const parts = eventParts(timed);
   // A leader in term 0 means the course protocol, which has neither terms nor elections, and so needs different
@@ -32,12 +32,12 @@ function toShownEvent(timed: TimelineEvent): ShownEvent {
 }
 
 export class Timeline {
-  readonly events: ShownEvent[] = [];
+  readonly events: FormattedEvent[] = [];
   readonly #schedule: Schedule;
-  readonly #received: () => BuyerRequest | undefined;
+  readonly #currentUserRequest: () => BuyerRequest | undefined;
   readonly #traces = new RequestTraces();
   /** The requests that wait for their traces, keyed by the id of the trace. */
-  readonly #traced = new Map<string, BuyerRequest>();
+  readonly #requestsByTraceId = new Map<string, BuyerRequest>();
 
   /**
    * `received` must return the request that the front-end is currently receiving if the user sent it, and otherwise
@@ -45,22 +45,22 @@ export class Timeline {
    */
   constructor(schedule: Schedule, received: () => BuyerRequest | undefined) {
     this.#schedule = schedule;
-    this.#received = received;
+    this.#currentUserRequest = received;
   }
 
   add(process: string, event: TimelineEvent["event"]): void {
     const timed = { at: this.#schedule.now, process, event };
     this.#traces.add(timed, timed.at);
     if (event.kind === "request-received") {
-      const request = this.#received();
-      if (request !== undefined) this.#traced.set(event.request, request);
+      const request = this.#currentUserRequest();
+      if (request !== undefined) this.#requestsByTraceId.set(event.request, request);
     } else if (event.kind === "request-answered") {
-      for (const ms of completeAfterMs) this.#schedule.after(ms, () => this.#takeTraces());
+      for (const ms of traceCollectionDelaysMs) this.#schedule.after(ms, () => this.#attachFinishedTraces());
     } else if (!isRequestEvent(event)) keepNewest(this.events, toShownEvent(timed), eventsMax);
   }
 
   /** Completes the open traces of a front-end that has exited, because the restarted front-end will reuse their ids. */
-  exited(process: string): void {
+  recordExit(process: string): void {
     const at = this.#schedule.now;
     const event = {
       kind: "process-exited",
@@ -70,14 +70,14 @@ export class Timeline {
       restartInMs: null,
     } as const;
     this.#traces.add({ at, process, event }, at);
-    this.#takeTraces();
+    this.#attachFinishedTraces();
   }
 
-  #takeTraces(): void {
-    for (const trace of this.#traces.take(this.#schedule.now)) {
-      const request = this.#traced.get(trace.request);
+  #attachFinishedTraces(): void {
+    for (const trace of this.#traces.takeFinished(this.#schedule.now)) {
+      const request = this.#requestsByTraceId.get(trace.request);
       if (request !== undefined) request.trace = stepLines(trace, false);
-      this.#traced.delete(trace.request);
+      this.#requestsByTraceId.delete(trace.request);
     }
   }
 }

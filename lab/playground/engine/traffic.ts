@@ -4,12 +4,12 @@
  */
 import { present } from "../../../src/lib/assert.ts";
 import { ByteReader } from "../../../src/lib/bytes.ts";
-import type { Channel, Payload, Tap } from "../../sim/machines/network.ts";
+import type { Channel, NetworkTap, Payload } from "../../sim/machines/network.ts";
 import { frameHeaderBytes } from "../../sim/modules/net.ts";
 import { type MessageView, type ProcessName, processNames } from "../protocol.ts";
 import { keepNewest } from "./newest.ts";
 
-export interface Description extends Pick<MessageView, "label" | "topic"> {
+export interface FrameDescription extends Pick<MessageView, "label" | "topic"> {
   /**
    * Marks a message that a story can choose to drop or interrupt. `order` and `reply` are the order and its answer
    * between front-end and leader.
@@ -22,11 +22,11 @@ export interface SentFrame extends Pick<MessageView, "from" | "to"> {
   readonly body: ByteReader;
 }
 
-export const routine = (label: string): Description => ({ label, topic: "routine" });
+export const routineDescription = (label: string): FrameDescription => ({ label, topic: "routine" });
 
 export interface Message {
   view: MessageView;
-  readonly roles: readonly Description["role"][];
+  readonly roles: readonly FrameDescription["role"][];
   readonly channel: Channel;
   readonly payload: Payload;
 }
@@ -36,24 +36,24 @@ export interface Message {
  * oldest other messages.
  */
 const inFlightMax = 80;
-const arrivedMax = 20;
+const maxShownDeliveredMessages = 20;
 
-const endpoint = ({ name }: Channel["from"]): MessageView["from"] =>
+const endpointName = ({ name }: Channel["from"]): MessageView["from"] =>
   processNames.find((each) => each === name) ?? "buyers";
 
-export class Traffic implements Tap {
-  readonly #describe: (frame: SentFrame) => Description;
+export class Traffic implements NetworkTap {
+  readonly #describe: (frame: SentFrame) => FrameDescription;
   readonly #onActivity: (name: ProcessName) => void;
   readonly #inFlight = new Map<() => void, Message>();
   /**
    * Recently delivered messages. Routine ones, such as heartbeats, have a separate list, so that they do not push out
    * the interesting ones.
    */
-  readonly #arrived = { routine: [] as MessageView[], other: [] as MessageView[] };
-  readonly #broken = new WeakSet<Channel>();
+  readonly #deliveredMessages = { routine: [] as MessageView[], other: [] as MessageView[] };
+  readonly #brokenChannels = new WeakSet<Channel>();
   #lastId = 0;
   /** The number of messages sent so far, not counting routine ones such as heartbeats. */
-  notableCount = 0;
+  nonRoutineMessageCount = 0;
   /**
    * The HTTP request most recently delivered to the front-end. It is `undefined` if the front-end was paused, because
    * it may then read requests in a different sequence.
@@ -64,7 +64,7 @@ export class Traffic implements Tap {
    * `describe` labels a frame. `onActivity` is called when a process receives any message, or sends one other than
    * routine traffic such as heartbeats.
    */
-  constructor(describe: (frame: SentFrame) => Description, onActivity: (name: ProcessName) => void) {
+  constructor(describe: (frame: SentFrame) => FrameDescription, onActivity: (name: ProcessName) => void) {
     this.#onActivity = onActivity;
     this.#describe = describe;
   }
@@ -74,7 +74,7 @@ export class Traffic implements Tap {
   }
 
   view(): readonly MessageView[] {
-    const arrived = Object.values(this.#arrived).flat();
+    const arrived = Object.values(this.#deliveredMessages).flat();
     return [...arrived, ...this.inFlight.map(({ view }) => view)].sort((a, b) => a.id - b.id);
   }
 
@@ -83,7 +83,7 @@ export class Traffic implements Tap {
    * loses one message and then delivers the next.
    */
   breakChannel(channel: Channel): void {
-    this.#broken.add(channel);
+    this.#brokenChannels.add(channel);
     for (const message of this.#inFlight.values())
       if (message.channel === channel) message.view = { ...message.view, isLost: true };
   }
@@ -91,21 +91,25 @@ export class Traffic implements Tap {
   sent(channel: Channel, payload: Payload, deliver: () => void): () => void {
     const message = this.#newMessage(channel, payload);
     if (message.view.topic !== "routine") {
-      this.notableCount++;
+      this.nonRoutineMessageCount++;
       if (message.view.from !== "buyers") this.#onActivity(message.view.from);
     }
     const arrive = (): void => {
-      const isBroken = this.#broken.has(channel);
+      const isBroken = this.#brokenChannels.has(channel);
       const view = { ...message.view, isLost: isBroken || !channel.to.isRunning };
       if (this.#inFlight.delete(arrive))
-        keepNewest(this.#arrived[view.topic === "routine" ? "routine" : "other"], view, arrivedMax);
+        keepNewest(
+          this.#deliveredMessages[view.topic === "routine" ? "routine" : "other"],
+          view,
+          maxShownDeliveredMessages,
+        );
       if (payload.kind === "http" && view.from === "buyers")
         this.lastRequest = channel.to.isPaused ? undefined : payload.request;
       if (isBroken) return;
       deliver();
       if (view.to !== "buyers") this.#onActivity(view.to);
     };
-    if (this.#inFlight.set(arrive, message).size > inFlightMax) this.#hideOne();
+    if (this.#inFlight.set(arrive, message).size > inFlightMax) this.#hideOneInFlightMessage();
     return arrive;
   }
 
@@ -115,7 +119,7 @@ export class Traffic implements Tap {
       message.view = { ...message.view, sentMs: message.channel.from.schedule.now, arrivesMs };
   }
 
-  #hideOne(): void {
+  #hideOneInFlightMessage(): void {
     const all = [...this.#inFlight];
     const hidden =
       all.find(([, { view }]) => view.topic === "routine" && view.arrivesMs === undefined) ?? all[0];
@@ -123,11 +127,11 @@ export class Traffic implements Tap {
   }
 
   #newMessage(channel: Channel, payload: Payload): Message {
-    const ends = { from: endpoint(channel.from), to: endpoint(channel.to) };
+    const ends = { from: endpointName(channel.from), to: endpointName(channel.to) };
     const parts =
       payload.kind === "http"
         ? [describeHttp(payload)]
-        : framesIn(payload.bytes).map((frame) => this.#describe({ ...frame, ...ends }));
+        : splitFrames(payload.bytes).map((frame) => this.#describe({ ...frame, ...ends }));
     // One socket write can contain several frames. Label it after those with a `role`, or else the first that is not
     // routine.
     const withRole = parts.filter(({ role }) => role !== undefined);
@@ -136,12 +140,19 @@ export class Traffic implements Tap {
     const label = [...new Set([main, ...withRole].map((part) => part.label))].join(" + ");
     const { topic } = main;
     const times = { sentMs: channel.from.schedule.now, arrivesMs: undefined };
-    const view = { id: ++this.#lastId, ...ends, label, topic, ...times, isLost: this.#broken.has(channel) };
+    const view = {
+      id: ++this.#lastId,
+      ...ends,
+      label,
+      topic,
+      ...times,
+      isLost: this.#brokenChannels.has(channel),
+    };
     return { view, roles: parts.map(({ role }) => role), channel, payload };
   }
 }
 
-function describeHttp({ request, status }: Extract<Payload, { kind: "http" }>): Description {
+function describeHttp({ request, status }: Extract<Payload, { kind: "http" }>): FrameDescription {
   const isRead = request.method === "GET";
   const topic = isRead ? "read" : "order";
   if (status === undefined) return { label: isRead ? "look up" : "buy", topic };
@@ -153,7 +164,7 @@ function describeHttp({ request, status }: Extract<Payload, { kind: "http" }>): 
  * Splits the bytes of a socket write into frames. Each frame consists of its body's length (4 bytes), its kind (1 byte)
  * and its body.
  */
-function framesIn(bytes: Uint8Array): readonly Pick<SentFrame, "kind" | "body">[] {
+function splitFrames(bytes: Uint8Array): readonly Pick<SentFrame, "kind" | "body">[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const frames = [];
   for (let at = 0; at < bytes.length; ) {

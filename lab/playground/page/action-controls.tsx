@@ -6,21 +6,28 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { plural } from "../../../src/ui/shared/format.ts";
 import { Select } from "../../../src/ui/shared/parts.tsx";
-import { type Action, buyersMax, type ItemName, itemNames, processNames, type Target } from "../protocol.ts";
+import {
+  type Action,
+  type ItemName,
+  itemNames,
+  maxAutomaticBuyers,
+  type ProcessTarget,
+  processNames,
+} from "../protocol.ts";
 import type { PlayerProps } from "./player.ts";
 
-const optionsOf = (names: readonly string[]): (readonly [string, string])[] =>
+const toSelectOptions = (names: readonly string[]): (readonly [string, string])[] =>
   names.map((name) => [name, name]);
 
-const crowds = Array.from(
-  { length: buyersMax + 1 },
+const crowdSizeOptions = Array.from(
+  { length: maxAutomaticBuyers + 1 },
   (_, i) => [`${i}`, i === 0 ? "nobody" : plural(i, "buyer")] as const,
 );
 
 export function ActionControls({ player, view }: PlayerProps): JSX.Element {
   const [item, setItem] = useState<ItemName>(itemNames[0]);
-  const [target, setTarget] = useState<Target>("leader");
-  const [peer, setPeer] = useState<Target | "all">("all");
+  const [target, setTarget] = useState<ProcessTarget>("leader");
+  const [peer, setPeer] = useState<ProcessTarget | "all">("all");
   const button = (label: string, action: Action, kind = "plain"): JSX.Element => (
     <button type="button" class={kind} onClick={() => void player.act(action)}>
       {label}
@@ -32,7 +39,7 @@ export function ActionControls({ player, view }: PlayerProps): JSX.Element {
         <Select
           label="Item"
           value={item}
-          options={optionsOf(itemNames)}
+          options={toSelectOptions(itemNames)}
           choose={(name) => setItem(name as ItemName)}
         />
         {button("Look up", { kind: "look-up", item })}
@@ -40,7 +47,7 @@ export function ActionControls({ player, view }: PlayerProps): JSX.Element {
         <Select
           label="Crowd buying rope"
           value={`${view.buyers}`}
-          options={crowds}
+          options={crowdSizeOptions}
           choose={(buyers) => void player.act({ kind: "crowd", buyers: Number(buyers) })}
         />
         <span class="muted">
@@ -53,8 +60,8 @@ export function ActionControls({ player, view }: PlayerProps): JSX.Element {
         <Select
           label="Process"
           value={target}
-          options={optionsOf(["leader", ...processNames])}
-          choose={(name) => setTarget(name as Target)}
+          options={toSelectOptions(["leader", ...processNames])}
+          choose={(name) => setTarget(name as ProcessTarget)}
         />
         {button("Kill", { kind: "kill", target }, "danger")}
         {button("Pause", { kind: "pause", target }, "danger")}
@@ -68,8 +75,8 @@ export function ActionControls({ player, view }: PlayerProps): JSX.Element {
           <Select
             label="from"
             value={peer}
-            options={[["all", "all others"], ...optionsOf(processNames)]}
-            choose={(name) => setPeer(name as Target | "all")}
+            options={[["all", "all others"], ...toSelectOptions(processNames)]}
+            choose={(name) => setPeer(name as ProcessTarget | "all")}
           />
         </span>
         {button("Restart", { kind: "restart", target })}

@@ -1,6 +1,6 @@
 /** The playground's page: the list of guided stories, the controls, and Bazaar and the course protocol side by side. */
 import type { JSX } from "preact";
-import { Empty } from "../../../src/ui/shared/parts.tsx";
+import { EmptyState } from "../../../src/ui/shared/parts.tsx";
 import { storyTitles } from "../protocol.ts";
 import { ActionControls } from "./action-controls.tsx";
 import { Explanation } from "./explanation.tsx";
@@ -40,7 +40,7 @@ function StoryLinks({ player }: { readonly player: Player }): JSX.Element {
   );
 }
 
-function Run(props: PlayerProps): JSX.Element {
+function RunPanels(props: PlayerProps): JSX.Element {
   const { story } = props.view;
   return (
     <>
@@ -75,7 +75,11 @@ export function App({ player }: { readonly player: Player }): JSX.Element {
       </header>
       <StoryLinks player={player} />
       <main class="stack">
-        {view ? <Run player={player} view={view} /> : <Empty>{failure || "Starting both shops …"}</Empty>}
+        {view ? (
+          <RunPanels player={player} view={view} />
+        ) : (
+          <EmptyState>{failure || "Starting both shops …"}</EmptyState>
+        )}
         <Explanation view={view} />
       </main>
     </div>

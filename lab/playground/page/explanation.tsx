@@ -1,9 +1,9 @@
 /** The playground's glossary, and its note on which parts are real code and which are simulated. */
 import type { JSX } from "preact";
 import { Section } from "../../../src/ui/shared/parts.tsx";
-import type { View } from "../protocol.ts";
+import type { PlaygroundView } from "../protocol.ts";
 
-const terms = {
+const glossaryEntries = {
   "Front-end":
     "It takes the buyers' requests. If the leader does not answer an order, it sends the order to the next leader.",
   Catalog: "It answers the look-ups that the front-end cannot answer from its cache.",
@@ -27,12 +27,12 @@ const terms = {
     "It sees only what the buyers were told. It asks whether a single shop, serving one request at a time, could have said the same (linearizability).",
 };
 
-export function Explanation({ view }: { readonly view: View | undefined }): JSX.Element {
+export function Explanation({ view }: { readonly view: PlaygroundView | undefined }): JSX.Element {
   return (
     <div class="sides" id="explanation" tabIndex={-1}>
       <Section title="The words on this page">
         <dl class="terms">
-          {Object.entries(terms).map(([term, meaning]) => (
+          {Object.entries(glossaryEntries).map(([term, meaning]) => (
             <div key={term}>
               <dt>{term}</dt>
               <dd>{meaning}</dd>

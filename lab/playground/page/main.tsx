@@ -5,8 +5,8 @@ import { Player } from "./player.ts";
 import { startWorker } from "./start-worker.ts";
 
 const player: Player = new Player(startWorker(), () => render(<App player={player} />, document.body));
-const openAddress = (): void => void player.open(location.hash.slice(1));
+const openRunFromUrl = (): void => void player.open(location.hash.slice(1));
 
-addEventListener("hashchange", openAddress);
-openAddress();
+addEventListener("hashchange", openRunFromUrl);
+openRunFromUrl();
 void player.play();

@@ -4,36 +4,40 @@
  * with the layout, so all coordinates are percentages of a band. Screen readers get a list of messages instead.
  */
 import type { JSX } from "preact";
-import { centre, Lines, linkState } from "../../../src/ui/console/screens/diagram.tsx";
+import { columnCentrePercent, linkState, StretchedSvg } from "../../../src/ui/console/screens/diagram.tsx";
 import { type MessageView, processNames, type SystemView } from "../protocol.ts";
 import { isInFlight, type Player } from "./player.ts";
 
-const names: readonly string[] = ["buyers", ...processNames];
-const perRow = 3;
+const nodeNames: readonly string[] = ["buyers", ...processNames];
+const nodesPerRow = 3;
 /**
  * At real-time speed, the line between two processes stays highlighted for this long after it has carried a message.
  */
-const flowMs = 300;
+const linkHighlightMs = 300;
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /** One coordinate of the four points of a cubic Bézier curve. */
-type Cubic = readonly [number, number, number, number];
+type BezierCoordinates = readonly [number, number, number, number];
 
 interface Link {
   readonly a: string;
   readonly b: string;
   /** The band in which the link is drawn: 0 is above the first row, 1 between the rows, and 2 below the second. */
   readonly band: number;
-  readonly x: Cubic;
-  readonly y: Cubic;
+  readonly x: BezierCoordinates;
+  readonly y: BezierCoordinates;
 }
 
 function linkBetween(a: string, b: string): Link {
-  const [i, j] = [names.indexOf(a), names.indexOf(b)];
-  const [from, to] = [centre(i % perRow, perRow), centre(j % perRow, perRow)];
-  const band = Math.floor(i / perRow) + Math.floor(j / perRow);
+  const [i, j] = [nodeNames.indexOf(a), nodeNames.indexOf(b)];
+  const [from, to] = [
+    columnCentrePercent(i % nodesPerRow, nodesPerRow),
+    columnCentrePercent(j % nodesPerRow, nodesPerRow),
+  ];
+  const band = Math.floor(i / nodesPerRow) + Math.floor(j / nodesPerRow);
   const depth = 55 * (j - i);
-  const y: Cubic = band === 0 ? [100, 10, 10, 100] : band === 1 ? [0, 50, 50, 100] : [0, depth, depth, 0];
+  const y: BezierCoordinates =
+    band === 0 ? [100, 10, 10, 100] : band === 1 ? [0, 50, 50, 100] : [0, depth, depth, 0];
   return { a, b, band, x: [from, from, to, to], y };
 }
 
@@ -42,10 +46,10 @@ const links = [
   ...processNames.flatMap((a, i) => processNames.slice(i + 1).map((b) => linkBetween(a, b))),
 ];
 
-const bezierAt = ([a, b, c, d]: Cubic, t: number): number =>
+const bezierAt = ([a, b, c, d]: BezierCoordinates, t: number): number =>
   (1 - t) ** 3 * a + 3 * (1 - t) ** 2 * t * b + 3 * (1 - t) * t ** 2 * c + t ** 3 * d;
 
-function Message(props: {
+function MessageLabel(props: {
   readonly message: MessageView;
   readonly link: Link;
   readonly nowMs: number;
@@ -81,7 +85,7 @@ export function MessageDiagram(props: {
   const shown = system.messages.filter(
     (message) =>
       (player.state.showsRoutine || message.topic !== "routine") &&
-      isInFlight(message, isRealTime ? nowMs - flowMs : nowMs),
+      isInFlight(message, isRealTime ? nowMs - linkHighlightMs : nowMs),
   );
   const messagesOn = ({ a, b }: Link): readonly MessageView[] =>
     shown.filter(({ from, to }) => (from === a && to === b) || (from === b && to === a));
@@ -102,12 +106,12 @@ export function MessageDiagram(props: {
   const labels = (link: Link): readonly JSX.Element[] =>
     [link.a, link.b]
       .flatMap((sender) => messagesOn(link).find(({ from }) => from === sender) ?? [])
-      .map((message) => <Message key={message.id} message={message} link={link} nowMs={nowMs} />);
+      .map((message) => <MessageLabel key={message.id} message={message} link={link} nowMs={nowMs} />);
   const band = (number: number): JSX.Element => {
     const own = links.filter((link) => link.band === number);
     return (
       <div class={`band band-${number}`} aria-hidden="true">
-        <Lines>{own.map(line)}</Lines>
+        <StretchedSvg>{own.map(line)}</StretchedSvg>
         {!isRealTime && own.flatMap(labels)}
       </div>
     );
@@ -115,9 +119,9 @@ export function MessageDiagram(props: {
   return (
     <div>
       {band(0)}
-      <div class="nodes">{names.slice(0, perRow).map(node)}</div>
+      <div class="nodes">{nodeNames.slice(0, nodesPerRow).map(node)}</div>
       {band(1)}
-      <div class="nodes">{names.slice(perRow).map(node)}</div>
+      <div class="nodes">{nodeNames.slice(nodesPerRow).map(node)}</div>
       {band(2)}
     </div>
   );

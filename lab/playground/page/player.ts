@@ -2,7 +2,7 @@
  * Drives the playground's simulation from the page: decides how much simulated time passes in each animation frame, and
  * keeps a link to the current run in the browser's address bar.
  */
-import type { Action, MessageView, Request, SystemView, View } from "../protocol.ts";
+import type { Action, MessageView, PlaygroundView, Request, SystemView } from "../protocol.ts";
 import type { SendToWorker } from "./start-worker.ts";
 import { systemNames } from "./systems.ts";
 
@@ -10,17 +10,17 @@ import { systemNames } from "./systems.ts";
  * The playback speeds; `rate` is simulated time divided by real time. `follow` slows down only while a message is in
  * flight and no automatic buyers are active.
  */
-export const speeds = {
+export const playbackSpeeds = {
   follow: { label: "Slow for messages", rate: 1 / 70 },
   real: { label: "Real time", rate: 1 },
   slow: { label: "20 times slower", rate: 1 / 20 },
   slowest: { label: "200 times slower", rate: 1 / 200 },
 } as const;
-export type Speed = keyof typeof speeds;
+export type Speed = keyof typeof playbackSpeeds;
 
 export interface PlayerState {
   /** The latest view, or `undefined` until the first run has started. */
-  readonly view: View | undefined;
+  readonly view: PlaygroundView | undefined;
   readonly speed: Speed;
   readonly isStopped: boolean;
   /** Whether the user chose "Skip to the end", so that the story or replay runs as fast as possible. */
@@ -33,7 +33,7 @@ export interface PlayerState {
 
 export interface PlayerProps {
   readonly player: Player;
-  readonly view: View;
+  readonly view: PlaygroundView;
 }
 
 const advanceMsMax = 1_000;
@@ -44,18 +44,20 @@ const seedMax = 1_000_000;
 export const isInFlight = ({ arrivesMs }: MessageView, nowMs: number): boolean =>
   arrivesMs !== undefined && arrivesMs > nowMs;
 
-const hasTraffic = ({ messages, nowMs }: SystemView): boolean =>
+const hasNonRoutineMessageInFlight = ({ messages, nowMs }: SystemView): boolean =>
   messages.some((message) => message.topic !== "routine" && isInFlight(message, nowMs));
 
-export const isInStory = ({ story }: View): boolean => story !== undefined && story.state !== "ended";
+export const isInStory = ({ story }: PlaygroundView): boolean =>
+  story !== undefined && story.state !== "ended";
 
 /** Whether a guided story or the replay of a link is in control, rather than the user. */
-export const isScripted = (view: View): boolean => isInStory(view) || view.replay !== undefined;
+export const isScripted = (view: PlaygroundView): boolean => isInStory(view) || view.replay !== undefined;
 
-const awaitsStep = ({ story, replay }: View): boolean => story?.state === "waiting" && replay === undefined;
+const isWaitingForNextStep = ({ story, replay }: PlaygroundView): boolean =>
+  story?.state === "waiting" && replay === undefined;
 
 /** How long a guided story pauses after a step, in real milliseconds, so that the user can read the captions. */
-function readingMs({ story }: View): number {
+function captionReadingTimeMs({ story }: PlaygroundView): number {
   const step = story?.steps[story.begun - 1];
   return step === undefined ? 0 : 3_000 + 15 * `${step.published}${step.bazaar}`.length;
 }
@@ -71,16 +73,16 @@ export class Player {
     waitsAfterSteps: matchMedia("(width < 900px)").matches,
     failure: "",
   };
-  readonly #ask: SendToWorker;
+  readonly #sendToWorker: SendToWorker;
   readonly #onChange: () => void;
   /** Real time since the story's last step ended. */
-  #restedMs = 0;
-  #unanswered = 0;
+  #msSinceStepEnded = 0;
+  #pendingRequestCount = 0;
   /** The systems whose simulated clock is running. In a story one may wait for the other, even with a message in flight. */
-  #moving = systemNames;
+  #runningSystems = systemNames;
 
   constructor(ask: SendToWorker, onChange: () => void) {
-    this.#ask = ask;
+    this.#sendToWorker = ask;
     this.#onChange = onChange;
   }
 
@@ -91,9 +93,10 @@ export class Player {
   /** The current playback rate: simulated time divided by real time, or 0 while stopped. */
   get rate(): number {
     const { view, speed, isStopped, isSkipping } = this.#state;
-    if (view === undefined || isStopped || awaitsStep(view)) return 0;
-    const canFollow = view.buyers === 0 && this.#moving.some((name) => hasTraffic(view[name]));
-    return isSkipping || (speed === "follow" && !canFollow) ? 1 : speeds[speed].rate;
+    if (view === undefined || isStopped || isWaitingForNextStep(view)) return 0;
+    const canFollow =
+      view.buyers === 0 && this.#runningSystems.some((name) => hasNonRoutineMessageInFlight(view[name]));
+    return isSkipping || (speed === "follow" && !canFollow) ? 1 : playbackSpeeds[speed].rate;
   }
 
   set(changes: Partial<PlayerState>): void {
@@ -110,13 +113,13 @@ export class Player {
     const isOpen =
       (link !== "" && (await this.#send({ kind: "open", link }))) ||
       (await this.#send({ kind: "start", seed: Math.floor(Math.random() * seedMax) }));
-    this.#restedMs = 0;
+    this.#msSinceStepEnded = 0;
     this.set({ isStopped: !isOpen });
   }
 
   async act(action: Action): Promise<void> {
     this.set({ failure: "", isSkipping: false });
-    if (await this.#send({ kind: "act", action })) this.saveLink();
+    if (await this.#send({ kind: "act", action })) this.saveLinkToAddressBar();
   }
 
   async nextStep(): Promise<void> {
@@ -134,7 +137,7 @@ export class Player {
    * Writes a link that replays the run so far into the browser's address bar. Returns false if the run is too long for
    * a link.
    */
-  saveLink(): boolean {
+  saveLinkToAddressBar(): boolean {
     const link = this.#state.view?.link;
     history.replaceState(null, "", `#${link ?? ""}`);
     return link !== undefined;
@@ -147,17 +150,21 @@ export class Player {
       const passedMs = performance.now() - last;
       if (this.rate === 1 && !this.#state.isSkipping && passedMs < realTimeFrameMs) continue;
       last += passedMs;
-      await this.#frame(Math.min(passedMs, advanceMsMax));
+      await this.#runFrame(Math.min(passedMs, advanceMsMax));
     }
   }
 
-  async #frame(passedMs: number): Promise<void> {
+  async #runFrame(passedMs: number): Promise<void> {
     const { view, speed, isStopped, isSkipping, waitsAfterSteps } = this.#state;
     // Skip this frame while a request to the worker is pending, because its answer may replace `view`.
-    if (view === undefined || isStopped || this.#unanswered > 0) return;
-    if (awaitsStep(view)) {
-      this.#restedMs += passedMs;
-      if (isSkipping || view.story?.begun === 0 || (!waitsAfterSteps && this.#restedMs >= readingMs(view)))
+    if (view === undefined || isStopped || this.#pendingRequestCount > 0) return;
+    if (isWaitingForNextStep(view)) {
+      this.#msSinceStepEnded += passedMs;
+      if (
+        isSkipping ||
+        view.story?.begun === 0 ||
+        (!waitsAfterSteps && this.#msSinceStepEnded >= captionReadingTimeMs(view))
+      )
         await this.#beginStep();
       return;
     }
@@ -165,15 +172,15 @@ export class Player {
     const stopsAtMessage = !isSkipping && speed === "follow" && view.buyers === 0;
     const hasAdvanced = await this.#send({ kind: "advance", ms, stopsAtMessage });
     const next = this.#state.view ?? view;
-    this.#moving = systemNames.filter((name) => next[name].nowMs !== view[name].nowMs);
+    this.#runningSystems = systemNames.filter((name) => next[name].nowMs !== view[name].nowMs);
     const hasEnded = view.replay ? !next.replay : isInStory(view) && !isInStory(next);
     if (hasEnded || !hasAdvanced) this.set({ isStopped: true, isSkipping: false });
   }
 
   async #beginStep(): Promise<void> {
     const { view } = this.#state;
-    if (view === undefined || !awaitsStep(view) || this.#unanswered > 0) return;
-    this.#restedMs = 0;
+    if (view === undefined || !isWaitingForNextStep(view) || this.#pendingRequestCount > 0) return;
+    this.#msSinceStepEnded = 0;
     await this.#send({ kind: "act", action: { kind: "next-step" } });
   }
 
@@ -182,17 +189,17 @@ export class Player {
    * carried out.
    */
   async #send(request: Request): Promise<boolean> {
-    this.#unanswered++;
-    if (request.kind !== "advance") this.#moving = systemNames;
+    this.#pendingRequestCount++;
+    if (request.kind !== "advance") this.#runningSystems = systemNames;
     try {
-      const response = await this.#ask(request);
+      const response = await this.#sendToWorker(request);
       this.set(response.kind === "view" ? { view: response.view } : { failure: response.message });
       return response.kind === "view";
     } catch (error) {
       this.set({ isStopped: true, failure: `The simulation has failed. Reload the page. (${error})` });
       return false;
     } finally {
-      this.#unanswered--;
+      this.#pendingRequestCount--;
     }
   }
 }

@@ -6,7 +6,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { eventRows } from "../../../src/ui/console/screens/timeline-screen.tsx";
 import { formatDuration } from "../../../src/ui/shared/format.ts";
-import { Empty, Section, Table } from "../../../src/ui/shared/parts.tsx";
+import { EmptyState, Section, Table } from "../../../src/ui/shared/parts.tsx";
 import type { MessageView, RequestView } from "../protocol.ts";
 import type { SystemProps } from "./system-panel.tsx";
 import { systemTitles } from "./systems.ts";
@@ -60,7 +60,7 @@ export function SystemDetails({ name, player, view }: SystemProps): JSX.Element 
   );
   return (
     <Section title={`${systemTitles[name]}: requests`}>
-      {listed.length === 0 && <Empty>Your requests appear here.</Empty>}
+      {listed.length === 0 && <EmptyState>Your requests appear here.</EmptyState>}
       <ol class="requests">
         {listed.map((request) => (
           <li key={request.id} class={isBlamed(request) ? "blamed" : ""}>

@@ -6,7 +6,7 @@ import type { JSX } from "preact";
 import { ProcessNode } from "../../../src/ui/console/screens/diagram.tsx";
 import { formatInteger } from "../../../src/ui/shared/format.ts";
 import { Section } from "../../../src/ui/shared/parts.tsx";
-import type { LogView, SystemName, SystemView, View } from "../protocol.ts";
+import type { LogView, PlaygroundView, SystemName, SystemView } from "../protocol.ts";
 import { MessageDiagram } from "./message-diagram.tsx";
 import { isInStory, type PlayerProps } from "./player.ts";
 import { systemTitles } from "./systems.ts";
@@ -26,14 +26,14 @@ const verdictTexts = {
   undecided: "Undecided.",
 } as const;
 
-const entriesShown = 4;
-const requestsShown = 2;
+const shownEntryCount = 4;
+const shownRequestCount = 2;
 
-function Buyers({ system }: { readonly system: SystemView }): JSX.Element {
+function BuyersNode({ system }: { readonly system: SystemView }): JSX.Element {
   return (
     <div class="node buyers">
       <b>buyers</b>
-      {system.requests.slice(-requestsShown).map(({ id, text, answer }) => (
+      {system.requests.slice(-shownRequestCount).map(({ id, text, answer }) => (
         <small key={id} class={system.verdict.requests.includes(id) ? "blamed" : ""}>
           {text}: <strong>{answer?.text ?? "waits …"}</strong>
         </small>
@@ -42,7 +42,7 @@ function Buyers({ system }: { readonly system: SystemView }): JSX.Element {
   );
 }
 
-function Cache({ system }: { readonly system: SystemView }): JSX.Element {
+function CacheSummary({ system }: { readonly system: SystemView }): JSX.Element {
   const { items, lease } = system.cache;
   const leaseText = lease && (lease.leftMs > 0 ? `${formatInteger(lease.leftMs)} ms` : "expired");
   return (
@@ -67,9 +67,15 @@ function Cache({ system }: { readonly system: SystemView }): JSX.Element {
  * Shows the end of a replica's log. Entries with the request ids in `blamed`, which are involved in a violation, are
  * highlighted.
  */
-function Log({ log, blamed }: { readonly log: LogView; readonly blamed: readonly number[] }): JSX.Element {
+function ReplicaLog({
+  log,
+  blamed,
+}: {
+  readonly log: LogView;
+  readonly blamed: readonly number[];
+}): JSX.Element {
   const { process, commitIndex } = log;
-  const entries = log.entries.slice(-entriesShown);
+  const entries = log.entries.slice(-shownEntryCount);
   const rows = entries.map(({ index, firstIndex, term, kind, label, requests }) => (
     <li key={index} class={`entry ${kind}${requests.some((id) => blamed.includes(id)) ? " blamed" : ""}`}>
       {term !== undefined && <i>{firstIndex === undefined ? index : `${firstIndex}–${index}`} </i>}
@@ -94,7 +100,7 @@ function Log({ log, blamed }: { readonly log: LogView; readonly blamed: readonly
   );
 }
 
-function captionOf(name: SystemName, view: View): string | undefined {
+function panelCaption(name: SystemName, view: PlaygroundView): string | undefined {
   const { leader, processes } = view[name].cluster;
   const replicas = processes.filter(({ role, life }) => role === "order" && life === "ready");
   if (name === "bazaar" && !isInStory(view) && (leader === null || replicas.length < 2))
@@ -108,13 +114,13 @@ export function SystemPanel({ name, player, view }: SystemProps): JSX.Element {
   const { story } = view;
   const node = (process: string): JSX.Element => {
     const row = cluster.processes.find((each) => each.name === process);
-    if (row === undefined) return <Buyers key={process} system={system} />;
+    if (row === undefined) return <BuyersNode key={process} system={system} />;
     const log = system.logs.find((each) => each.process === process);
     return (
       <ProcessNode key={process} row={row} cluster={cluster}>
-        {row.role === "frontend" && <Cache system={system} />}
+        {row.role === "frontend" && <CacheSummary system={system} />}
         {row.role === "catalog" && <small>{catalogTexts[name]}</small>}
-        {log && <Log log={log} blamed={verdict.requests} />}
+        {log && <ReplicaLog log={log} blamed={verdict.requests} />}
       </ProcessNode>
     );
   };
@@ -132,7 +138,7 @@ export function SystemPanel({ name, player, view }: SystemProps): JSX.Element {
     <Section title={systemTitles[name]} aside={stock}>
       <MessageDiagram system={system} player={player} node={node} />
       <p class={story ? "caption" : ""} aria-live="polite" aria-busy={story?.state === "running"}>
-        {captionOf(name, view)}
+        {panelCaption(name, view)}
       </p>
       <p class={`promise ${verdict.kind}`}>
         <span class="verdict" role="status">

@@ -4,14 +4,14 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { Select } from "../../../src/ui/shared/parts.tsx";
-import type { View } from "../protocol.ts";
-import { isInStory, isScripted, type PlayerProps, type Speed, speeds } from "./player.ts";
+import type { PlaygroundView } from "../protocol.ts";
+import { isInStory, isScripted, type PlayerProps, playbackSpeeds, type Speed } from "./player.ts";
 
-const noteMs = 5_000;
+const copyNoteDurationMs = 5_000;
 
 export const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(3)} s`;
 
-function progressText({ story, replay }: View): string {
+function progressText({ story, replay }: PlaygroundView): string {
   if (replay !== undefined) return `Replaying a link until ${formatSeconds(replay.untilMs)}`;
   if (story === undefined) return "";
   const step = Math.max(1, story.begun);
@@ -21,7 +21,7 @@ function progressText({ story, replay }: View): string {
 function CopyLink({ player }: PlayerProps): JSX.Element {
   const [note, setNote] = useState("");
   const copy = async (): Promise<string> => {
-    if (!player.saveLink()) return "This run is too long for a link.";
+    if (!player.saveLinkToAddressBar()) return "This run is too long for a link.";
     try {
       await navigator.clipboard.writeText(location.href);
       return "Copied.";
@@ -31,7 +31,7 @@ function CopyLink({ player }: PlayerProps): JSX.Element {
   };
   const show = (text: string): void => {
     setNote(text);
-    setTimeout(setNote, noteMs, "");
+    setTimeout(setNote, copyNoteDurationMs, "");
   };
   return (
     <span class="action">
@@ -70,7 +70,7 @@ export function TimeControls(props: PlayerProps): JSX.Element {
         <Select
           label="Speed"
           value={speed}
-          options={Object.entries(speeds).map(([name, { label }]) => [name, label])}
+          options={Object.entries(playbackSpeeds).map(([name, { label }]) => [name, label])}
           choose={(name) => player.set({ speed: name as Speed })}
         />
         <span id="clock" role="timer" aria-label="Simulated time">

@@ -11,6 +11,6 @@ export type DialectName = keyof typeof dialects;
 /** The name of a built-in dialect, or a dialect from a mapping file. */
 export type DialectChoice = DialectName | Dialect;
 
-export function dialectOf(choice: DialectChoice): Dialect {
+export function resolveDialect(choice: DialectChoice): Dialect {
   return typeof choice === "string" ? dialects[choice] : choice;
 }

@@ -1,7 +1,7 @@
 /** The HTTP API of the published course system "Asterix and Double Trouble", a stock bazaar. */
-import { mappedDialect } from "./mapped-dialect.ts";
+import { dialectFromMapping } from "./mapped-dialect.ts";
 
-export const asterix = mappedDialect("asterix", {
+export const asterix = dialectFromMapping("asterix", {
   items: ["FishCo", "BoarCo", "MenhirCo", "GameStart"],
   lookup: { request: "GET /stocks/{name}", reply: { data: { quantity: "{quantity}", price: "{price}" } } },
   order: {

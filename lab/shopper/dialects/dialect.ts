@@ -3,7 +3,7 @@
  * mapped-dialect.ts creates a dialect from a JSON mapping, and dialect-service.ts sends its requests.
  */
 import type { Side } from "../../../src/client/types.ts";
-import type { OrderRequest, ReportedOrder, ShownItem } from "../port/service.ts";
+import type { OrderRequest, ReportedItem, ReportedOrder } from "../port/service.ts";
 
 export interface DialectRequest {
   readonly method?: "POST";
@@ -14,7 +14,7 @@ export interface DialectRequest {
   readonly form?: string;
 }
 
-export interface Call<About, Told> {
+export interface DialectCall<About, Told> {
   readonly ask: (about: About) => DialectRequest;
   /**
    * Parses a reply; `status` defaults to 200. Throws `MalformedReply` if the dialect does not describe such a reply.
@@ -23,7 +23,7 @@ export interface Call<About, Told> {
 }
 
 /** A server's automatic restock rule: an item that has `when` units or fewer is eventually filled up to `to`. */
-export interface Restock {
+export interface RestockRule {
   readonly when: number;
   readonly to: number;
 }
@@ -38,12 +38,12 @@ export interface Dialect {
   /** Maximum units of one order; unlimited if absent. */
   readonly quantityMax?: number;
   /** How the system refills items by itself, if it does. */
-  readonly restock?: Restock;
+  readonly restock?: RestockRule;
   /** Looks up an item. The result is `undefined` if the item does not exist. */
-  readonly item: Call<string, Omit<ShownItem, "name"> | undefined>;
-  readonly search?: Call<ShownItem, readonly ShownItem[]>;
+  readonly item: DialectCall<string, Omit<ReportedItem, "name"> | undefined>;
+  readonly search?: DialectCall<ReportedItem, readonly ReportedItem[]>;
   /** Places an order. If the result is a string, it is the reason of a refusal. */
-  readonly order: Call<OrderRequest, ReportedOrder | string>;
+  readonly order: DialectCall<OrderRequest, ReportedOrder | string>;
   /** Queries an order. The result is `undefined` if the order does not exist. */
-  readonly query?: Call<number, ReportedOrder | undefined>;
+  readonly query?: DialectCall<number, ReportedOrder | undefined>;
 }

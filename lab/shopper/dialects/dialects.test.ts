@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import {
-  type Answer,
+  type FakeAnswer,
   type FakeHttp,
   type Fault,
   startFakeHttp,
@@ -18,29 +18,29 @@ import { formatShopReport } from "../report-text.ts";
 import { type DialectName, dialects } from "./all.ts";
 import { fakeSystems } from "./fakes.test-support.ts";
 
-const names = Object.keys(dialects) as DialectName[];
+const dialectNamesUnderTest = Object.keys(dialects) as DialectName[];
 
-interface Visit {
+interface FakeServerRun {
   readonly report: ShopReport;
   readonly market: FakeMarket;
   readonly service: FakeHttp;
 }
 
-interface Trouble {
+interface FakeServerFaults {
   /** Makes the fake server misbehave: `fault` injects a failure into the nth order, and `twist` rewrites answers. */
   readonly fault?: (order: number) => Fault | undefined;
-  readonly twist?: (answer: Answer) => Answer;
+  readonly twist?: (answer: FakeAnswer) => FakeAnswer;
   /** Overrides the names of the fake server's items. */
   readonly names?: readonly string[];
 }
 
 /** Run clients against a fake of the published system. */
-async function visit(
+async function shopAtFakeServer(
   t: TestContext,
   dialect: DialectName,
   options: Partial<ShopOptions> = {},
-  { fault, twist = (answer) => answer, names }: Trouble = {},
-): Promise<Visit> {
+  { fault, twist = (answer) => answer, names }: FakeServerFaults = {},
+): Promise<FakeServerRun> {
   const system = fakeSystems[dialect];
   const market = new FakeMarket({ ...system.market, ...(names && { names }) });
   let orders = 0;
@@ -54,9 +54,9 @@ async function visit(
   return { report, market, service };
 }
 
-for (const dialect of names) {
+for (const dialect of dialectNamesUnderTest) {
   test(`against a fake ${dialect} server, \`shop\` reads and orders without errors or mismatches`, async (t) => {
-    const { report, market } = await visit(t, dialect);
+    const { report, market } = await shopAtFakeServer(t, dialect);
     assert.deepEqual([report.errors, report.errorMessages, report.mismatches], [0, [], []]);
     assert(report.ordersPlaced > 20);
     assert.equal(report.ordersPlaced, market.orders.length);
@@ -68,7 +68,7 @@ for (const dialect of names) {
   longTest(
     `\`shop\` counts orders that a fake ${dialect} server refuses as refusals, not as errors`,
     async (t) => {
-      const { report } = await visit(t, dialect, {
+      const { report } = await shopAtFakeServer(t, dialect, {
         mode: "order",
         sides: "buy",
         iterations: 120,
@@ -82,7 +82,7 @@ for (const dialect of names) {
   );
 
   test(`if the connection to a ${dialect} server breaks during an order, \`shop\` counts an unknown outcome and does not retry`, async (t) => {
-    const { report, market } = await visit(
+    const { report, market } = await shopAtFakeServer(
       t,
       dialect,
       { mode: "order", sides: "buy", quantity: { low: 1, high: 1 }, iterations: 10 },
@@ -95,7 +95,7 @@ for (const dialect of names) {
 }
 
 test("with the flask dialect, `shop` falls back to the items of Bazaar's `stocks` market if the server lacks flask's own items", async (t) => {
-  const { report } = await visit(t, "flask", {}, { names: ["FishCo", "BoarCo"] });
+  const { report } = await shopAtFakeServer(t, "flask", {}, { names: ["FishCo", "BoarCo"] });
   assert(report.ordersPlaced > 20);
   assert.equal(shopExitCode(report), 0);
 });
@@ -104,8 +104,8 @@ test("errors that a flask server sends with status 200 are recorded in the histo
   const directory = mkdtempSync(join(tmpdir(), "bazaar-dialect-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const record = join(directory, "history.jsonl");
-  const twist = (answer: Answer): Answer =>
-    textOf(answer.body).includes(`"data":{"order_no":0,`)
+  const twist = (answer: FakeAnswer): FakeAnswer =>
+    bodyText(answer.body).includes(`"data":{"order_no":0,`)
       ? { status: 200, body: { error: { code: 404, message: "order not found" } } }
       : answer;
   const options = {
@@ -115,7 +115,7 @@ test("errors that a flask server sends with status 200 are recorded in the histo
     iterations: 120,
     quantity: { low: 100, high: 100 },
   } as const;
-  const { report } = await visit(t, "flask", options, { twist });
+  const { report } = await shopAtFakeServer(t, "flask", options, { twist });
   assert.deepEqual([report.errors, report.mismatches[0]?.message], [0, "order 0 is lost"]);
   const lines = readFileSync(record, "utf8").trimEnd().split("\n").slice(1);
   const kinds = lines.map((line) => JSON.parse(line)).map(({ op, status }) => `${op} ${status}`);
@@ -124,7 +124,7 @@ test("errors that a flask server sends with status 200 are recorded in the histo
 
 test("`shop` retries an order after a 504 if the reply supplies an idempotency key, and sends that key", async (t) => {
   const unknown = { kind: "status", status: 504, headers: { "idempotency-key": "bz-7" } } as const;
-  const { report, service } = await visit(
+  const { report, service } = await shopAtFakeServer(
     t,
     "asterix",
     { mode: "order", clients: 1, iterations: 2 },
@@ -137,7 +137,7 @@ test("`shop` retries an order after a 504 if the reply supplies an idempotency k
   );
 });
 
-for (const dialect of names) {
+for (const dialect of dialectNamesUnderTest) {
   longTest(
     `\`shop\` reports a mismatch if a ${dialect} server describes an order with the wrong item`,
     async (t) => {
@@ -145,15 +145,15 @@ for (const dialect of names) {
         text
           .replace("Bought RPCs", "Bought XPCs")
           .replace(/("(?:order_no|number)":\d+,"(?:stock_)?name":")\w+/, "$1NoCo");
-      const twist = (answer: Answer): Answer => ({ ...answer, body: lie(textOf(answer.body)) });
-      const { report } = await visit(t, dialect, {}, { twist });
+      const twist = (answer: FakeAnswer): FakeAnswer => ({ ...answer, body: lie(bodyText(answer.body)) });
+      const { report } = await shopAtFakeServer(t, dialect, {}, { twist });
       assert(report.mismatchesTotal > 0);
       assert.equal(shopExitCode(report), 3);
     },
   );
 }
 
-function textOf(body: unknown): string {
+function bodyText(body: unknown): string {
   return typeof body === "string" ? body : JSON.stringify(body);
 }
 
@@ -163,7 +163,7 @@ test("`shop` rejects a mode or option that the chosen server API does not suppor
     options: Partial<ShopOptions>,
     message: RegExp,
   ): Promise<void> => {
-    await assert.rejects(visit(t, dialect, options), { name: "RangeError", message });
+    await assert.rejects(shopAtFakeServer(t, dialect, options), { name: "RangeError", message });
   };
   await refuses("asterix", { mode: "search" }, /asterix has no search; choose another mode/);
   await refuses("pygmy", { mode: "query" }, /pygmy has no order queries/);
@@ -173,39 +173,55 @@ test("`shop` rejects a mode or option that the chosen server API does not suppor
 });
 
 /** Makes the fake server replace every reply that mentions `field` with the given status and body. */
-function replacing(field: string, status: number, body: unknown): Trouble {
-  return { twist: (answer) => (textOf(answer.body).includes(`"${field}"`) ? { status, body } : answer) };
+function replaceRepliesWithField(field: string, status: number, body: unknown): FakeServerFaults {
+  return { twist: (answer) => (bodyText(answer.body).includes(`"${field}"`) ? { status, body } : answer) };
 }
 
 test("if a server's look-up reply has unexpected fields or a 404, `shop` fails with a message that quotes the reply", async (t) => {
-  await assert.rejects(visit(t, "asterix", {}, replacing("price", 200, { data: { qty: 1 } })), {
-    message: /^"data.quantity" is missing: GET \/stocks\/\w+ was answered with 200 \{"data":\{"qty":1\}\}$/,
-  });
-  await assert.rejects(visit(t, "asterix", {}, replacing("price", 404, "bad URL")), /with 404 bad URL/);
+  await assert.rejects(
+    shopAtFakeServer(t, "asterix", {}, replaceRepliesWithField("price", 200, { data: { qty: 1 } })),
+    {
+      message: /^"data.quantity" is missing: GET \/stocks\/\w+ was answered with 200 \{"data":\{"qty":1\}\}$/,
+    },
+  );
+  await assert.rejects(
+    shopAtFakeServer(t, "asterix", {}, replaceRepliesWithField("price", 404, "bad URL")),
+    /with 404 bad URL/,
+  );
 });
 
 test("`shop --alone` refuses to start if an item's stock is already negative", async (t) => {
-  const oversold = replacing("price", 200, { data: { quantity: -4, price: 1 } });
-  await assert.rejects(visit(t, "asterix", { alone: true }, oversold), /already oversold, with -4 units/);
+  const oversold = replaceRepliesWithField("price", 200, { data: { quantity: -4, price: 1 } });
+  await assert.rejects(
+    shopAtFakeServer(t, "asterix", { alone: true }, oversold),
+    /already oversold, with -4 units/,
+  );
 });
 
-const confirmation = "transaction_number";
+const confirmationField = "transaction_number";
 
 for (const [what, field, status, body, exitCode, shown] of [
   [
     "confirmations have unexpected fields",
-    confirmation,
+    confirmationField,
     200,
     { id: 1 },
     1,
     /"data" is missing: POST .* 200 \{"id":1\}/,
   ],
-  ["every order fails", confirmation, 500, "KeyError", 1, /500 KeyError\nFAILED: no order was confirmed/],
-  ["a 503 follows each placed order", confirmation, 503, "", 1, /3 orders of unknown outcome/],
-  ["every order is refused", confirmation, 400, "no qty", 0, /400 no qty\nnot checked: orders/],
+  [
+    "every order fails",
+    confirmationField,
+    500,
+    "KeyError",
+    1,
+    /500 KeyError\nFAILED: no order was confirmed/,
+  ],
+  ["a 503 follows each placed order", confirmationField, 503, "", 1, /3 orders of unknown outcome/],
+  ["every order is refused", confirmationField, 400, "no qty", 0, /400 no qty\nnot checked: orders/],
   [
     "a refusal has control characters",
-    confirmation,
+    confirmationField,
     400,
     { message: "\u001b[2J\nverified" },
     0,
@@ -213,18 +229,25 @@ for (const [what, field, status, body, exitCode, shown] of [
   ],
   [
     "the order path gets an HTML 404",
-    confirmation,
+    confirmationField,
     404,
     "<html>",
     1,
     /404 <html>\nFAILED: no order was confirmed/,
   ],
-  ["order numbers are negative", confirmation, 200, { data: { [confirmation]: -1 } }, 1, /is negative/],
+  [
+    "order numbers are negative",
+    confirmationField,
+    200,
+    { data: { [confirmationField]: -1 } },
+    1,
+    /is negative/,
+  ],
   [
     "equal orders share a number",
-    confirmation,
+    confirmationField,
     200,
-    { data: { [confirmation]: 0 } },
+    { data: { [confirmationField]: 0 } },
     3,
     /an earlier order has/,
   ],
@@ -246,7 +269,12 @@ for (const [what, field, status, body, exitCode, shown] of [
       sides: "buy",
       quantity: { low: 1, high: 1 },
     } as const;
-    const { report, market } = await visit(t, "asterix", options, replacing(field, status, body));
+    const { report, market } = await shopAtFakeServer(
+      t,
+      "asterix",
+      options,
+      replaceRepliesWithField(field, status, body),
+    );
     assert.deepEqual([shopExitCode(report), market.orders.length], [exitCode, 3]);
     assert.match(formatShopReport(report), shown);
     assert.doesNotMatch(formatShopReport(report), /^verified/m);
@@ -255,15 +283,15 @@ for (const [what, field, status, body, exitCode, shown] of [
 
 test("an HTML 404 page from a path that has worked before counts as a refused order, or for a query as a lost order", async (t) => {
   for (const [field, exitCode] of [
-    [confirmation, 0],
+    [confirmationField, 0],
     ["number", 3],
   ] as const) {
     let replies = 0;
-    const twist = (answer: Answer): Answer =>
-      textOf(answer.body).includes(`"${field}"`) && ++replies === 2
+    const twist = (answer: FakeAnswer): FakeAnswer =>
+      bodyText(answer.body).includes(`"${field}"`) && ++replies === 2
         ? { status: 404, body: "<html>" }
         : answer;
-    const { report } = await visit(t, "asterix", { clients: 1, iterations: 3 }, { twist });
+    const { report } = await shopAtFakeServer(t, "asterix", { clients: 1, iterations: 3 }, { twist });
     assert.equal(shopExitCode(report), exitCode, field);
     assert.match(formatShopReport(report), /404 <html>/);
   }
@@ -271,7 +299,7 @@ test("an HTML 404 page from a path that has worked before counts as a refused or
 
 test("`shop` retries an order when another system's server answers 503 with Retry-After", async (t) => {
   const busy = { kind: "status", status: 503, headers: { "retry-after": "0" } } as const;
-  const { report } = await visit(
+  const { report } = await shopAtFakeServer(
     t,
     "asterix",
     { iterations: 1 },
@@ -290,7 +318,7 @@ test("if `shop` did not query every order, its report lists what was and was not
     ],
     ["pygmy", {}, /ms\nchecked: 12 confirmations.*\nnot checked: whether every.*\n.*needs order numbers/],
   ] as const) {
-    const { report } = await visit(t, dialect, { clients: 1, iterations: 12, ...options });
+    const { report } = await shopAtFakeServer(t, dialect, { clients: 1, iterations: 12, ...options });
     assert.match(formatShopReport(report), ending);
   }
 });

@@ -3,14 +3,14 @@
  * accepts only the spellings `Buy` and `Sell`, answers a refused order and an unknown order number with status 200, and
  * returns an order's quantity as a string.
  */
-import { mappedDialect } from "./mapped-dialect.ts";
+import { dialectFromMapping } from "./mapped-dialect.ts";
 
 /** The items of Bazaar's built-in market `stocks`, so that this dialect also works against that market. */
 const bazaarItems = ["FishCo", "BoarCo", "MenhirCo", "GameStart"];
 
-const trade = { stock_name: "{name}", trade_type: "{type}", quantity: "{quantity}" };
+const tradeTemplate = { stock_name: "{name}", trade_type: "{type}", quantity: "{quantity}" };
 
-export const flask = mappedDialect("flask", {
+export const flask = dialectFromMapping("flask", {
   items: [...Array.from({ length: 10 }, (_, i) => `Stock${i + 1}`), ...bazaarItems],
   types: { buy: "Buy", sell: "Sell" },
   lookup: {
@@ -19,13 +19,13 @@ export const flask = mappedDialect("flask", {
   },
   order: {
     request: "POST /orders",
-    json: trade,
+    json: tradeTemplate,
     reply: { order_no: "{number}" },
     refused: [{ status: 200, reply: { order_no: -1, message: "{reason}" } }],
   },
   query: {
     request: "GET /orders?order_no={number}",
-    reply: { data: { order_no: "{number}", ...trade } },
+    reply: { data: { order_no: "{number}", ...tradeTemplate } },
     missing: [{ status: 200, reply: { error: { code: 404 } } }],
   },
 });

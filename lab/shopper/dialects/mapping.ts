@@ -10,16 +10,16 @@ import { placeholdersIn } from "./template.ts";
 /**
  * The maximum nesting depth of a mapping file, which keeps the recursion over its templates from overflowing the stack.
  */
-const depthMax = 32;
+const maxNestingDepth = 32;
 
-function object<Entries extends v.ObjectEntries>(entries: Entries) {
+function strictObjectSchema<Entries extends v.ObjectEntries>(entries: Entries) {
   return v.strictObject(entries, ({ expected, input }) => {
     if (expected === "never") return `is unknown; the fields here are ${Object.keys(entries).join(", ")}`;
     return input === undefined ? "is missing" : "must be an object";
   });
 }
 
-function integer(min: number, max: number) {
+function integerSchema(min: number, max: number) {
   const message = `must be an integer from ${min} to ${max}`;
   return v.pipe(
     v.number(message),
@@ -27,7 +27,7 @@ function integer(min: number, max: number) {
   );
 }
 
-const text = v.pipe(
+const printableTextSchema = v.pipe(
   v.string("must be a text in quotes"),
   v.regex(/^[^\p{Cc}\p{Cs}]+$/u, "must be printable, and not empty"),
 );
@@ -48,7 +48,7 @@ function withAllowedPlaceholders<Schema extends v.GenericSchema>(allowed: readon
 }
 
 const requestLine = v.pipe(
-  text,
+  printableTextSchema,
   v.regex(
     /^(GET|POST) \/[!-~]*$/,
     'must be GET or POST and a path in ASCII without spaces, such as "GET /stocks/{name}"',
@@ -59,18 +59,23 @@ const requestLine = v.pipe(
  * The schema fields for one API call in a mapping. `sent` lists the placeholders that its request may use, and
  * `received` those of its reply.
  */
-function call(sent: readonly string[], received: readonly string[]) {
+function callSchemaFields(sent: readonly string[], received: readonly string[]) {
   return {
     request: withAllowedPlaceholders(sent, requestLine),
     json: v.optional(withAllowedPlaceholders(sent, v.record(v.string(), v.unknown(), "must be an object"))),
-    form: v.optional(withAllowedPlaceholders(sent, v.record(v.string(), text, "must be an object"))),
+    form: v.optional(
+      withAllowedPlaceholders(sent, v.record(v.string(), printableTextSchema, "must be an object")),
+    ),
     reply: withAllowedPlaceholders([...received, "*"], v.unknown()),
   };
 }
 
 const errorReplies = v.optional(
   v.array(
-    object({ status: integer(200, 599), reply: withAllowedPlaceholders(["reason", "*"], v.unknown()) }),
+    strictObjectSchema({
+      status: integerSchema(200, 599),
+      reply: withAllowedPlaceholders(["reason", "*"], v.unknown()),
+    }),
     "must be a list",
   ),
 );
@@ -78,9 +83,9 @@ const errorReplies = v.optional(
 const itemPlaceholders = ["name", "quantity", "price", "price?", "volume", "title", "topic"];
 const orderPlaceholders = ["number", "name", "quantity", "type", "title"];
 
-const schema = object({
+const mappingSchema = strictObjectSchema({
   items: v.pipe(
-    v.array(text, "must be a list of names"),
+    v.array(printableTextSchema, "must be a list of names"),
     v.check(
       (names) => names.length > 0 && new Set(names).size === names.length,
       "must name at least one item, and none twice",
@@ -88,7 +93,7 @@ const schema = object({
   ),
   types: v.optional(
     v.pipe(
-      object({ buy: text, sell: text }),
+      strictObjectSchema({ buy: printableTextSchema, sell: printableTextSchema }),
       v.check(
         ({ buy, sell }) => buy.toLowerCase() !== sell.toLowerCase(),
         "must have two different spellings",
@@ -97,21 +102,23 @@ const schema = object({
   ),
   restock: v.optional(
     v.pipe(
-      object({ when: integer(0, 1e9), to: integer(1, 1e9) }),
+      strictObjectSchema({ when: integerSchema(0, 1e9), to: integerSchema(1, 1e9) }),
       v.check(({ when, to }) => to > when, 'must have a "to" above its "when"'),
     ),
   ),
-  lookup: object({ ...call(["name"], itemPlaceholders), missing: errorReplies }),
-  search: v.optional(object(call(["topic"], itemPlaceholders))),
-  order: object({
-    ...call(["name", "quantity", "quantity:text", "type"], orderPlaceholders),
+  lookup: strictObjectSchema({ ...callSchemaFields(["name"], itemPlaceholders), missing: errorReplies }),
+  search: v.optional(strictObjectSchema(callSchemaFields(["topic"], itemPlaceholders))),
+  order: strictObjectSchema({
+    ...callSchemaFields(["name", "quantity", "quantity:text", "type"], orderPlaceholders),
     outOfStock: errorReplies,
     refused: errorReplies,
   }),
-  query: v.optional(object({ ...call(["number"], orderPlaceholders), missing: errorReplies })),
+  query: v.optional(
+    strictObjectSchema({ ...callSchemaFields(["number"], orderPlaceholders), missing: errorReplies }),
+  ),
 });
 
-export type Mapping = v.InferOutput<typeof schema>;
+export type Mapping = v.InferOutput<typeof mappingSchema>;
 export type MappedCall = NonNullable<Mapping["search"]>;
 export type ErrorReplies = v.InferOutput<typeof errorReplies>;
 
@@ -120,7 +127,7 @@ export function sentPlaceholders({ request, json, form }: MappedCall): string[] 
   return placeholdersIn([request, json, form]).map((name) => name.replace(":text", ""));
 }
 
-function callProblems(
+function findCallProblems(
   path: string,
   call: MappedCall | undefined,
   sent: string,
@@ -150,16 +157,17 @@ function isDeeperThan(depth: number, value: unknown): boolean {
  * field.
  */
 export function parseMapping(value: unknown): Mapping | string[] {
-  if (isDeeperThan(depthMax, value)) return [`the file is nested more than ${depthMax} levels deep`];
-  const parsed = v.safeParse(schema, value);
+  if (isDeeperThan(maxNestingDepth, value))
+    return [`the file is nested more than ${maxNestingDepth} levels deep`];
+  const parsed = v.safeParse(mappingSchema, value);
   if (!parsed.success)
     return parsed.issues.map((issue) => `${v.getDotPath(issue) ?? "the file"} ${issue.message}`);
   const { lookup, search, order, query } = parsed.output;
   const problems = [
-    ...callProblems("lookup", lookup, "name", search ? ["quantity", "topic"] : ["quantity"]),
-    ...callProblems("search", search, "topic", ["name", "quantity", "topic"]),
-    ...callProblems("order", order, "name", query ? ["number"] : []),
-    ...callProblems("query", query, "number", sentPlaceholders(order)),
+    ...findCallProblems("lookup", lookup, "name", search ? ["quantity", "topic"] : ["quantity"]),
+    ...findCallProblems("search", search, "topic", ["name", "quantity", "topic"]),
+    ...findCallProblems("order", order, "name", query ? ["number"] : []),
+    ...findCallProblems("query", query, "number", sentPlaceholders(order)),
   ];
   return problems.length === 0 ? parsed.output : problems;
 }

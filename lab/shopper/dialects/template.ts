@@ -5,26 +5,30 @@
 import { entryOf, fields, list, MalformedReply } from "../../../src/client/fields.ts";
 
 /** The value of each placeholder, keyed by the placeholder's name. */
-export type Values = Readonly<Record<string, unknown>>;
+export type PlaceholderValues = Readonly<Record<string, unknown>>;
 
 /** Splits a text into literal parts, at even indices, and the names of placeholders between them. */
-const partsOf = (text: string): string[] => text.split(/\{([\w*?:-]+)\}/);
+const splitAtPlaceholders = (text: string): string[] => text.split(/\{([\w*?:-]+)\}/);
 
 /** If the text is exactly one placeholder, such as "{name}", returns its name; otherwise `undefined`. */
 function solePlaceholder(text: string): string | undefined {
-  const [, name] = partsOf(text);
+  const [, name] = splitAtPlaceholders(text);
   return text === `{${name}}` ? name : undefined;
 }
 
 export function placeholdersIn(template: unknown): string[] {
-  if (typeof template === "string") return partsOf(template).filter((_, i) => i % 2 === 1);
+  if (typeof template === "string") return splitAtPlaceholders(template).filter((_, i) => i % 2 === 1);
   return typeof template === "object" && template !== null
     ? Object.values(template).flatMap(placeholdersIn)
     : [];
 }
 
-export function fillText(text: string, values: Values, encode: (value: string) => string = String): string {
-  return partsOf(text)
+export function fillText(
+  text: string,
+  values: PlaceholderValues,
+  encode: (value: string) => string = String,
+): string {
+  return splitAtPlaceholders(text)
     .map((part, i) => (i % 2 === 0 ? part : encode(String(values[part]))))
     .join("");
 }
@@ -33,7 +37,7 @@ export function fillText(text: string, values: Values, encode: (value: string) =
  * Fills in the placeholders of a JSON template. A string that is exactly one placeholder takes the value's type, so
  * `"{quantity}"` becomes a number.
  */
-export function fillJson(template: object, values: Values): object {
+export function fillJson(template: object, values: PlaceholderValues): object {
   return JSON.parse(JSON.stringify(template), (_, value: unknown) => {
     if (typeof value !== "string") return value;
     const name = solePlaceholder(value);
@@ -46,7 +50,7 @@ export function fillJson(template: object, values: Values): object {
  * An array of one element in the template matches an array of any length, and yields one row per element. Throws
  * `MalformedReply` if the body does not match.
  */
-export function matchBody(template: unknown, body: string): Values[] {
+export function matchBody(template: unknown, body: string): PlaceholderValues[] {
   let value: unknown = body.trim();
   try {
     const parsed: unknown = JSON.parse(body.trim());
@@ -54,10 +58,10 @@ export function matchBody(template: unknown, body: string): Values[] {
   } catch {
     if (typeof template !== "string") throw new MalformedReply("the reply is not JSON");
   }
-  return match(template, value, "");
+  return matchValue(template, value, "");
 }
 
-function match(template: unknown, value: unknown, path: string): Values[] {
+function matchValue(template: unknown, value: unknown, path: string): PlaceholderValues[] {
   const place = path === "" ? "the reply" : `"${path.replace(/^\./, "")}"`;
   const name = typeof template === "string" ? solePlaceholder(template) : undefined;
   if ((value === undefined || value === null) && template !== null) {
@@ -68,15 +72,15 @@ function match(template: unknown, value: unknown, path: string): Values[] {
   if (Array.isArray(template)) {
     const members = list(value, place);
     if (template.length === 1)
-      return members.flatMap((member, i) => match(template[0], member, `${path}[${i}]`));
+      return members.flatMap((member, i) => matchValue(template[0], member, `${path}[${i}]`));
     if (members.length !== template.length)
       throw new MalformedReply(`${place} does not have ${template.length} members`);
-    return crossJoin(template.map((part, i) => match(part, members[i], `${path}[${i}]`)));
+    return crossJoin(template.map((part, i) => matchValue(part, members[i], `${path}[${i}]`)));
   }
   if (typeof template === "object" && template !== null) {
     const object = fields(value, place);
     return crossJoin(
-      Object.entries(template).map(([key, part]) => match(part, entryOf(object, key), `${path}.${key}`)),
+      Object.entries(template).map(([key, part]) => matchValue(part, entryOf(object, key), `${path}.${key}`)),
     );
   }
   const isScalar = typeof value !== "object" || value === null;
@@ -86,7 +90,7 @@ function match(template: unknown, value: unknown, path: string): Values[] {
 }
 
 /** The Cartesian product of several lists of rows, with each combination merged into one row. */
-function crossJoin(parts: readonly Values[][]): Values[] {
+function crossJoin(parts: readonly PlaceholderValues[][]): PlaceholderValues[] {
   return parts.reduce((rows, part) => rows.flatMap((row) => part.map((more) => ({ ...row, ...more }))), [{}]);
 }
 
@@ -94,8 +98,8 @@ function crossJoin(parts: readonly Values[][]): Values[] {
  * Matches a string against a template, and returns the placeholders' values. Each placeholder extends to the first
  * occurrence of the literal text after it, except that the template's final literal must end the string.
  */
-function matchText(template: string, text: string): Values | undefined {
-  const [first = "", ...parts] = partsOf(template);
+function matchText(template: string, text: string): PlaceholderValues | undefined {
+  const [first = "", ...parts] = splitAtPlaceholders(template);
   if (!text.startsWith(first)) return undefined;
   const values: Record<string, string> = {};
   let at = first.length;

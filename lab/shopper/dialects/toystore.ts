@@ -2,9 +2,9 @@
  * The HTTP API of the published course system "toy store". The price is optional, because its front-end omits it from
  * cached replies.
  */
-import { mappedDialect } from "./mapped-dialect.ts";
+import { dialectFromMapping } from "./mapped-dialect.ts";
 
-export const toystore = mappedDialect("toystore", {
+export const toystore = dialectFromMapping("toystore", {
   items: ["tux", "whale", "elephant", "dolphin", "fox", "monopoly", "lego", "marbles", "frisbee", "bicycle"],
   restock: { when: 0, to: 100 },
   lookup: { request: "GET /products/{name}", reply: { qty: "{quantity}", cost: "{price?}" } },

@@ -6,7 +6,7 @@
  */
 import type { ClientCounters, ReplyFacts, Side } from "../../../src/client/types.ts";
 
-export interface ShownItem {
+export interface ReportedItem {
   /** The name or id by which requests refer to the item. */
   readonly name: string;
   readonly title?: string | undefined;
@@ -36,8 +36,8 @@ export interface ReportedOrder {
   readonly [fact: string]: string | number | undefined;
 }
 
-export interface Listing {
-  readonly items: readonly ShownItem[];
+export interface ItemListing {
+  readonly items: readonly ReportedItem[];
   /** Whether the server's replies report log positions (the `Bazaar-Position` header). */
   readonly positions: boolean;
   /** The request and reply for the first item that was not found, as text. */
@@ -48,7 +48,7 @@ export interface Listing {
  * The refusal reason under which `shop` counts orders answered with an HTML error page. It is kept apart because such a
  * page may only mean that the path is wrong.
  */
-export const refusedWithPage = "with an HTML page";
+export const htmlPageRefusalReason = "with an HTML page";
 
 interface Reply {
   readonly facts: ReplyFacts;
@@ -59,11 +59,11 @@ interface Reply {
 }
 
 export type ItemAnswer =
-  | ({ readonly kind: "found"; readonly item: ShownItem } & Reply)
+  | ({ readonly kind: "found"; readonly item: ReportedItem } & Reply)
   | ({ readonly kind: "missing" } & Reply);
 
 export type SearchAnswer = Reply & {
-  readonly items: readonly ShownItem[];
+  readonly items: readonly ReportedItem[];
   /** Whether `items` has all matches, and not just a first page. */
   readonly complete: boolean;
 };
@@ -76,7 +76,7 @@ export type QueryAnswer =
   | ({ readonly kind: "found"; readonly order: ReportedOrder } & Reply)
   | ({ readonly kind: "missing" } & Reply);
 
-export interface Service {
+export interface ShopService {
   /** Used in messages: "the service", or the dialect's name. */
   readonly name: string;
   readonly counters: Readonly<ClientCounters>;
@@ -92,13 +92,13 @@ export interface Service {
   /** Whether a confirmation contains an order number. */
   readonly numbered: boolean;
   /** All items, or only those in `names` that exist. */
-  list(names: readonly string[] | undefined): Promise<Listing>;
+  list(names: readonly string[] | undefined): Promise<ItemListing>;
   item(name: string): Promise<ItemAnswer>;
   /**
    * Searches for items like `item`, by topic or by name; the result must include `item`. `undefined` if the API has no
    * search.
    */
-  readonly search: ((item: ShownItem) => Promise<SearchAnswer>) | undefined;
+  readonly search: ((item: ReportedItem) => Promise<SearchAnswer>) | undefined;
   order(request: OrderRequest, key: string): Promise<OrderAnswer>;
   /** Queries an order by its number. */
   readonly query: ((number: number) => Promise<QueryAnswer>) | undefined;

@@ -7,7 +7,7 @@
 import type { ServiceAddress } from "../../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
-import { readLines } from "../../course/files.ts";
+import { parseJsonLines } from "../../course/files.ts";
 import type { CourseItem, CourseOrder } from "../../course/messages.ts";
 import type { OrderReplica } from "../../course/order.ts";
 import { startCourseCatalog, startCourseFrontend, startCourseOrder } from "../../course/processes.ts";
@@ -21,17 +21,17 @@ import { Coverage } from "../world/coverage.ts";
 import { type ProcessEvents, SimProcess } from "../world/process.ts";
 import type { FaultModel } from "../world/task.ts";
 
-const addressOf = (name: string, id: number, port: number): ServiceAddress => ({
+const simulatedAddress = (name: string, id: number, port: number): ServiceAddress => ({
   id,
   name,
   host: "simulated",
   port,
 });
-const orderAddresses = [1, 2, 3].map((id) => addressOf(`order-${id}`, id, 1_000 + id));
-const catalogAddress = addressOf("catalog-1", 1, 2_001);
-const frontendAddress = addressOf("frontend-1", 1, 3_001);
+const orderAddresses = [1, 2, 3].map((id) => simulatedAddress(`order-${id}`, id, 1_000 + id));
+const catalogAddress = simulatedAddress("catalog-1", 1, 2_001);
+const frontendAddress = simulatedAddress("frontend-1", 1, 3_001);
 
-const directoryOf = (name: string): string => `/${name}`;
+const dataDirectory = (name: string): string => `/${name}`;
 
 export class CourseCluster implements SimulatedSystem {
   readonly schedule: Schedule;
@@ -47,29 +47,29 @@ export class CourseCluster implements SimulatedSystem {
    */
   readonly replicas = [];
   /** The trades in progress at each order replica, by its name. */
-  readonly #executing = new Map<string, OrderReplica["executing"]>();
+  readonly #tradesInProgress = new Map<string, OrderReplica["executing"]>();
 
   constructor(network: Network, market: MarketDefinition) {
     this.schedule = network.schedule;
     this.network = network;
     const [orders, catalog, listen] = [orderAddresses, catalogAddress, frontendAddress];
     const common = ({ name, id }: ServiceAddress) => {
-      return { log: "course", cluster: simulatedCluster, name, id, directory: directoryOf(name) } as const;
+      return { log: "course", cluster: simulatedCluster, name, id, directory: dataDirectory(name) } as const;
     };
     this.orders = orders.map((self) =>
-      this.#process(self, async (host) => {
+      this.#createProcess(self, async (host) => {
         const running = await startCourseOrder({ ...common(self), role: "order", orders, catalog }, host);
-        this.#executing.set(self.name, running.executing);
+        this.#tradesInProgress.set(self.name, running.executing);
         return running;
       }),
     );
-    this.catalog = this.#process(catalog, () =>
+    this.catalog = this.#createProcess(catalog, () =>
       startCourseCatalog({ ...common(catalog), role: "catalog", listen: catalog, market }),
     );
     // Run with or without a cache. Without one, clients see wrong stock directly. With one, they can also see stale
     // reads.
     const cache = this.schedule.pick([0, 8]);
-    this.frontend = this.#process(listen, (host) =>
+    this.frontend = this.#createProcess(listen, (host) =>
       startCourseFrontend(
         { ...common(listen), role: "frontend", orders, catalog, listen, cache, market },
         host,
@@ -105,8 +105,8 @@ export class CourseCluster implements SimulatedSystem {
 
   /** Whether the replica has begun an order that some running replica has not recorded yet. */
   #isMidOrder({ name }: Machine): boolean {
-    const logs = this.logs.filter((_, i) => this.orders[i]?.machine.isRunning);
-    const numbers = [...(this.#executing.get(name)?.values() ?? [])];
+    const logs = this.orderLogs.filter((_, i) => this.orders[i]?.machine.isRunning);
+    const numbers = [...(this.#tradesInProgress.get(name)?.values() ?? [])];
     return numbers.some((number) => logs.some((log) => !log.some((order) => order.number === number)));
   }
 
@@ -136,7 +136,7 @@ export class CourseCluster implements SimulatedSystem {
         network.cut(machine, other);
         if (isBothWays) network.cut(other, machine);
       }
-      nemesis.later(nemesis.durationMs(500, 2_000, 6_000), () => network.heal());
+      nemesis.later(nemesis.drawDurationMs(500, 2_000, 6_000), () => network.heal());
     };
     const faults = { assumed: [kill], crashes: [kill], partitions: [pause, cut] };
     return {
@@ -151,20 +151,20 @@ export class CourseCluster implements SimulatedSystem {
   }
 
   /** The order log of each replica. */
-  get logs(): readonly (readonly CourseOrder[])[] {
+  get orderLogs(): readonly (readonly CourseOrder[])[] {
     return this.orders.map(
-      ({ name }) => readLines<CourseOrder>(textAt(`${directoryOf(name)}/orders.log`) ?? "").lines,
+      ({ name }) => parseJsonLines<CourseOrder>(textAt(`${dataDirectory(name)}/orders.log`) ?? "").lines,
     );
   }
 
   /** The units of each item that the catalog has taken from the stock, according to its file. */
-  get taken(): ReadonlyMap<string, number> {
-    const text = textAt(`${directoryOf(this.catalog.name)}/stock.json`) ?? "";
-    const [items = []] = readLines<readonly CourseItem[]>(text).lines;
+  get unitsTaken(): ReadonlyMap<string, number> {
+    const text = textAt(`${dataDirectory(this.catalog.name)}/stock.json`) ?? "";
+    const [items = []] = parseJsonLines<readonly CourseItem[]>(text).lines;
     return new Map(items.map(({ name, volume }) => [name, volume]));
   }
 
-  #process(self: ServiceAddress, run: (host: ProcessHost) => Promise<RunningProcess>): SimProcess {
+  #createProcess(self: ServiceAddress, run: (host: ProcessHost) => Promise<RunningProcess>): SimProcess {
     const failed = (_: SimProcess, error: unknown): void => this.schedule.fail(error);
     const events: ProcessEvents = { emitted: () => {}, died: failed, refused: failed };
     return new SimProcess(self, this.network, events, run);

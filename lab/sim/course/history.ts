@@ -11,7 +11,7 @@ import {
   findViolations,
   formatViolation,
   type ProvenViolation,
-  quantityOf,
+  quantityOfNthOrder,
 } from "../world/course-violations.ts";
 import { judgeBySearch } from "../world/judge.ts";
 import { describeProcesses } from "../world/process.ts";
@@ -39,7 +39,7 @@ const plentifulItems = ["Lamp", "Rope", "Chair"];
 const ordersPerItem = 6;
 /** Items with a single unit each, which one client orders. */
 const singleUnitItems = ["Vase", "Clock", "Globe", "Mirror"];
-const clients = 3;
+const clientCount = 3;
 
 const definition: MarketDefinition = {
   name: "simulated",
@@ -53,24 +53,24 @@ const definition: MarketDefinition = {
 };
 
 /** Plans all orders of one simulated run, at random times within its first `ms` milliseconds. */
-function plannedOrders(schedule: Schedule, ms: number): readonly CourseOrderPlan[] {
+function planOrders(schedule: Schedule, ms: number): readonly CourseOrderPlan[] {
   const plan = (item: string, quantity: number): CourseOrderPlan => {
     return { item, quantity, dueMs: schedule.now + schedule.random() * 0.9 * ms };
   };
   const digits = Array.from({ length: ordersPerItem }, (_, digit) => digit);
   return [
-    ...plentifulItems.flatMap((item) => digits.map((digit) => plan(item, quantityOf(digit)))),
+    ...plentifulItems.flatMap((item) => digits.map((digit) => plan(item, quantityOfNthOrder(digit)))),
     ...singleUnitItems.map((item) => plan(item, 1)),
   ];
 }
 
 /** Time limit for all answers after the last fault. */
-const recoveryMs = 60_000;
+const recoveryTimeoutMs = 60_000;
 /** How long the run waits before its final reads, so that every message has arrived and every timeout has expired. */
-const restMs = 5_000;
+const settleMs = 5_000;
 
 /** Roughly how long one order takes. A fault that is aimed at an order is injected within this time. */
-const orderMs = 6;
+const orderDurationMs = 6;
 
 export class CourseHistory implements History {
   readonly clients: CourseShoppers;
@@ -90,7 +90,7 @@ export class CourseHistory implements History {
       resource: definition.resource,
       items: definition.items.map(({ name }) => name),
       port: this.#cluster.frontendPort,
-      onOrder: () => this.#nemesis.strike(strikeChance, undefined, orderMs),
+      onOrder: () => this.#nemesis.maybeInjectSoon(strikeChance, undefined, orderDurationMs),
     });
   }
 
@@ -98,10 +98,10 @@ export class CourseHistory implements History {
     const { schedule } = this.#world;
     const { ms, faults } = this.#options;
     for (const machine of this.#cluster.machines) this.#cluster.start(machine);
-    await this.#until("all are ready", () => this.#cluster.isReady);
-    const plans = plannedOrders(schedule, ms);
+    await this.#waitUntil("all are ready", () => this.#cluster.isReady);
+    const plans = planOrders(schedule, ms);
     // Without faults there is only one client, so that no operations overlap.
-    const lanes = faults ? clients : 1;
+    const lanes = faults ? clientCount : 1;
     for (let lane = 0; lane < lanes; lane++) {
       void this.clients.start(plans.filter((_, i) => i % lanes === lane));
     }
@@ -110,26 +110,28 @@ export class CourseHistory implements History {
     schedule.trace(() => "== end of the fault phase");
     this.#nemesis.end();
     this.clients.stop();
-    await this.#until("all are ready again", () => this.#cluster.isReady);
-    await this.#until("all is answered", () => !this.clients.isBusy);
-    await schedule.run(schedule.now + restMs);
+    await this.#waitUntil("all are ready again", () => this.#cluster.isReady);
+    await this.#waitUntil("all is answered", () => !this.clients.isBusy);
+    await schedule.run(schedule.now + settleMs);
     void this.clients.readEverything();
-    await this.#until("everything is shown", () => !this.clients.isBusy);
-    this.#judge();
+    await this.#waitUntil("everything is shown", () => !this.clients.isBusy);
+    this.#checkHistory();
   }
 
-  #until(what: string, condition: () => boolean): Promise<void> {
-    return this.#world.until(what, recoveryMs, condition, () => describeProcesses(this.#cluster.processes));
+  #waitUntil(what: string, condition: () => boolean): Promise<void> {
+    return this.#world.runUntil(what, recoveryTimeoutMs, condition, () =>
+      describeProcesses(this.#cluster.processes),
+    );
   }
 
-  #judge(): void {
+  #checkHistory(): void {
     const initial = definition.items.map(({ name, quantity, priceMinor }) => {
       return { item: name, quantity, volume: 0, priceMinor };
     });
     const header: HistoryHeader = { complete: true, positions: false, initial };
     const operations = this.clients.history;
     const whole = { header, operations };
-    const { logs, taken } = this.#cluster;
+    const { orderLogs: logs, unitsTaken: taken } = this.#cluster;
     const violations = findViolations(whole, { logs, taken });
     const wrong =
       violations.length > 0

@@ -38,9 +38,9 @@ export class CourseShoppers {
   readonly history: Operation[] = [];
   /** When orders were answered, in virtual milliseconds. */
   readonly answeredAt: number[] = [];
-  readonly #numbers = new Set<number>();
-  #lastClient = 0;
-  #busy = 0;
+  readonly #knownOrderNumbers = new Set<number>();
+  #lastClientId = 0;
+  #busyClients = 0;
   #stopped = false;
 
   constructor(schedule: Schedule, options: CourseShoppersOptions) {
@@ -50,13 +50,13 @@ export class CourseShoppers {
 
   /** Whether a client still waits for an answer. */
   get isBusy(): boolean {
-    return this.#busy > 0;
+    return this.#busyClients > 0;
   }
 
   /** Start a client that places these orders when they are due, and reads in between. */
   async start(plans: readonly CourseOrderPlan[]): Promise<void> {
-    this.#busy++;
-    const client = ++this.#lastClient;
+    this.#busyClients++;
+    const client = ++this.#lastClientId;
     const { schedule } = this.#http;
     const left = plans.toSorted((a, b) => a.dueMs - b.dueMs);
     while (!this.#stopped) {
@@ -64,12 +64,12 @@ export class CourseShoppers {
       const [next] = left;
       if (next !== undefined && schedule.now >= next.dueMs) {
         left.shift();
-        await this.#order(client, next);
-      } else if (this.#numbers.size > 0 && schedule.chance(0.4)) {
-        await this.#readOrder(client, schedule.pick([...this.#numbers]));
+        await this.#placeOrder(client, next);
+      } else if (this.#knownOrderNumbers.size > 0 && schedule.chance(0.4)) {
+        await this.#readOrder(client, schedule.pick([...this.#knownOrderNumbers]));
       } else await this.#readItem(client, schedule.pick(this.#options.items));
     }
-    this.#busy--;
+    this.#busyClients--;
   }
 
   stop(): void {
@@ -78,16 +78,16 @@ export class CourseShoppers {
 
   /** Read every item and every known order, each until it is answered. */
   async readEverything(): Promise<void> {
-    this.#busy++;
-    const client = ++this.#lastClient;
+    this.#busyClients++;
+    const client = ++this.#lastClientId;
     for (const item of this.#options.items)
       while (!(await this.#readItem(client, item))) await this.#http.wait(retryMs);
-    for (const number of [...this.#numbers].sort((a, b) => a - b))
+    for (const number of [...this.#knownOrderNumbers].sort((a, b) => a - b))
       while (!(await this.#readOrder(client, number))) await this.#http.wait(retryMs);
-    this.#busy--;
+    this.#busyClients--;
   }
 
-  async #order(client: number, { item, quantity }: CourseOrderPlan): Promise<void> {
+  async #placeOrder(client: number, { item, quantity }: CourseOrderPlan): Promise<void> {
     const { nowNs: start, schedule } = this.#http;
     const asked = { client, op: "order", item, side: "buy", quantity, start } as const;
     const body = JSON.stringify({ name: item, quantity });
@@ -112,7 +112,7 @@ export class CourseShoppers {
     this.answeredAt.push(schedule.now);
     if (status === 200) {
       const { number, lines } = parseOrder(parseBody(outcome.body).data);
-      this.#numbers.add(number);
+      this.#knownOrderNumbers.add(number);
       this.history.push({
         ...answered,
         number,

@@ -14,7 +14,7 @@ function replicaAt({ system: { replicas, schedule } }: Nemesis, machine: Machine
  * Cuts the links for which `isCut` returns true, and heals them after a random time. `isCut` is called once for each
  * direction of a link.
  */
-function cutWhere(nemesis: Nemesis, isCut: (from: Machine, to: Machine) => boolean): void {
+function cutLinksWhere(nemesis: Nemesis, isCut: (from: Machine, to: Machine) => boolean): void {
   const { machines, network } = nemesis.system;
   for (const from of machines) {
     for (const to of machines) if (from !== to && isCut(from, to)) network.cut(from, to);
@@ -23,7 +23,7 @@ function cutWhere(nemesis: Nemesis, isCut: (from: Machine, to: Machine) => boole
 }
 
 function healLater(nemesis: Nemesis, heal = () => nemesis.system.network.heal()): void {
-  nemesis.later(nemesis.durationMs(200, 1_000, 4_000, 15_000), heal);
+  nemesis.later(nemesis.drawDurationMs(200, 1_000, 4_000, 15_000), heal);
 }
 
 export const commonFaults = {
@@ -47,12 +47,12 @@ export const commonFaults = {
     const { schedule, coverage, machines } = nemesis.system;
     coverage.reached("the network was split");
     const side = new Map(machines.map((one) => [one, schedule.chance(0.5)]));
-    cutWhere(nemesis, (from, to) => side.get(from) !== side.get(to));
+    cutLinksWhere(nemesis, (from, to) => side.get(from) !== side.get(to));
   },
 
   isolate: (nemesis, machine) => {
     nemesis.system.coverage.reached("a machine was cut off");
-    cutWhere(nemesis, (from, to) => from === machine || to === machine);
+    cutLinksWhere(nemesis, (from, to) => from === machine || to === machine);
   },
 
   "isolate one way": (nemesis, machine) => {
@@ -60,13 +60,13 @@ export const commonFaults = {
     coverage.reached("a way was cut in one direction");
     const isOutward = schedule.chance(0.5);
     const share = schedule.pick([0.4, 1]);
-    cutWhere(nemesis, (from, to) => (isOutward ? from : to) === machine && schedule.chance(share));
+    cutLinksWhere(nemesis, (from, to) => (isOutward ? from : to) === machine && schedule.chance(share));
   },
 
   "delay messages": (nemesis, machine) => {
     const { coverage, network } = nemesis.system;
     coverage.reached("a connection was slow");
-    network.slow(machine, nemesis.durationMs(20, 200, 1_000));
+    network.slowDownMachine(machine, nemesis.drawDurationMs(20, 200, 1_000));
     healLater(nemesis);
   },
 
@@ -94,7 +94,7 @@ export const commonFaults = {
 
   "hang disk": (nemesis, machine) => {
     nemesis.system.coverage.reached("a disk hung");
-    replicaAt(nemesis, machine).disk.times.hang(nemesis.durationMs(200, 1_000, 6_000));
+    replicaAt(nemesis, machine).disk.times.hang(nemesis.drawDurationMs(200, 1_000, 6_000));
   },
 
   "slow disk": (nemesis, machine) => {
@@ -102,7 +102,7 @@ export const commonFaults = {
     coverage.reached("a disk was slow");
     const { times } = replicaAt(nemesis, machine).disk;
     times.slowness = schedule.pick([3, 20]);
-    schedule.after(nemesis.durationMs(5_000), () => {
+    schedule.after(nemesis.drawDurationMs(5_000), () => {
       times.slowness = 1;
     });
   },
@@ -118,7 +118,10 @@ const catchUpMs = 3_000;
  * Repeatedly hangs the disks of a minority of the replicas, usually including the leader's, until `isOver()` returns
  * true. The market must keep answering clients throughout, so a run with this fault has no other faults.
  */
-export function hangMinority({ schedule, coverage, replicas }: SimulatedSystem, isOver: () => boolean): void {
+export function keepHangingMinorityDisks(
+  { schedule, coverage, replicas }: SimulatedSystem,
+  isOver: () => boolean,
+): void {
   const most = Math.ceil(replicas.length / 2) - 1;
   const hang = (): void => {
     if (isOver()) return;

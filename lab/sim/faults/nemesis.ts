@@ -64,7 +64,7 @@ export class Nemesis {
 
   start(): void {
     this.isOver = false;
-    this.#scheduleNext();
+    this.#scheduleNextFault();
   }
 
   /** End all faults: restart or resume every process, heal the network, and let the disks work. */
@@ -76,15 +76,15 @@ export class Nemesis {
     for (const machine of machines) this.#restart(machine);
   }
 
-  #scheduleNext(): void {
+  #scheduleNextFault(): void {
     const { schedule } = this.system;
     this.later(schedule.random() * 2 * this.profile.everyMs, () => {
-      this.inject(schedule.pick(this.profile.faults), this.#target());
-      this.#scheduleNext();
+      this.inject(schedule.pick(this.profile.faults), this.#pickTarget());
+      this.#scheduleNextFault();
     });
   }
 
-  #target(): Machine {
+  #pickTarget(): Machine {
     return this.profile.target?.() ?? this.system.schedule.pick(this.system.machines);
   }
 
@@ -92,7 +92,7 @@ export class Nemesis {
    * With probability `chance`, injects a random fault within the next `withinMs`. Callers use it right after an event
    * that a fault is likely to harm, such as an order.
    */
-  strike(chance: number, target: () => Machine = () => this.#target(), withinMs = 3): void {
+  maybeInjectSoon(chance: number, target: () => Machine = () => this.#pickTarget(), withinMs = 3): void {
     const { schedule } = this.system;
     if (this.isOver || chance === 0 || !schedule.chance(chance)) return;
     this.later(schedule.random() * withinMs, () => this.inject(schedule.pick(this.profile.faults), target()));
@@ -114,19 +114,19 @@ export class Nemesis {
    * Draws a fault's duration: picks one of the arguments at random, and then a random time up to that many
    * milliseconds.
    */
-  durationMs(...most: readonly number[]): number {
+  drawDurationMs(...most: readonly number[]): number {
     const { schedule } = this.system;
     return schedule.random() * schedule.pick(most) * (this.profile.duration ?? 1);
   }
 
-  kill(machine: Machine, downMs = this.durationMs(10, 300, 3_000)): void {
+  kill(machine: Machine, downMs = this.drawDurationMs(10, 300, 3_000)): void {
     if (!machine.isRunning) return;
     this.system.coverage.reached("a process was killed");
     this.system.kill(machine);
     this.restartAfter(machine, downMs);
   }
 
-  pause(machine: Machine, ms = this.durationMs(50, 300, 1_500, 8_000)): void {
+  pause(machine: Machine, ms = this.drawDurationMs(50, 300, 1_500, 8_000)): void {
     if (!machine.isRunning || machine.isPaused) return;
     this.system.coverage.reached("a process was paused");
     const { generation } = machine;

@@ -23,9 +23,9 @@ export class DiskTimes {
   readonly latency: DiskLatency;
   /** A factor for all of this disk's latencies; 1 is the normal speed. */
   slowness = 1;
-  #round: (() => void)[] = [];
+  #batchedCalls: (() => void)[] = [];
   #hangsUntil = 0;
-  #held: (() => void)[] = [];
+  #blockedCalls: (() => void)[] = [];
 
   constructor(machine: Machine) {
     this.machine = machine;
@@ -38,14 +38,15 @@ export class DiskTimes {
     };
   }
 
-  readonly #endRound = (): void => {
-    const round = this.#round;
-    this.#round = [];
-    for (const run of round) this.#end(run);
+  readonly #completeBatch = (): void => {
+    const round = this.#batchedCalls;
+    this.#batchedCalls = [];
+    for (const run of round) this.#completeUnlessHung(run);
   };
 
-  quick(run: () => void): void {
-    if (this.#round.push(run) === 1) this.timer(this.#between(this.latency.quickMs), this.#endRound);
+  afterQuickCall(run: () => void): void {
+    if (this.#batchedCalls.push(run) === 1)
+      this.timer(this.#drawLatency(this.latency.quickMs), this.#completeBatch);
   }
 
   /** Calls `run` after the duration of a sync. `moreMs` is additional write time on a disk of normal speed. */
@@ -53,8 +54,8 @@ export class DiskTimes {
     const { syncMs, stallChance, stallMs } = this.latency;
     const { schedule } = this.machine;
     let ms = (syncMs * (0.5 + schedule.random()) + moreMs) * this.slowness;
-    if (stallChance > 0 && schedule.chance(stallChance)) ms += this.#between(stallMs);
-    this.timer(ms, () => this.#end(run));
+    if (stallChance > 0 && schedule.chance(stallChance)) ms += this.#drawLatency(stallMs);
+    this.timer(ms, () => this.#completeUnlessHung(run));
   }
 
   /** Sets a timer of the process, which disk faults do not delay. */
@@ -62,12 +63,12 @@ export class DiskTimes {
     this.machine.schedule.runOn(this.machine, ms, "input", run);
   }
 
-  #between([least, most]: readonly [number, number]): number {
+  #drawLatency([least, most]: readonly [number, number]): number {
     return (least + this.machine.schedule.random() * (most - least)) * this.slowness;
   }
 
-  #end(run: () => void): void {
-    if (this.machine.schedule.now < this.#hangsUntil) this.#held.push(run);
+  #completeUnlessHung(run: () => void): void {
+    if (this.machine.schedule.now < this.#hangsUntil) this.#blockedCalls.push(run);
     else run();
   }
 
@@ -79,7 +80,7 @@ export class DiskTimes {
     const { schedule } = this.machine;
     this.#hangsUntil = Math.max(this.#hangsUntil, schedule.now + ms);
     schedule.after(ms, () => {
-      if (schedule.now >= this.#hangsUntil) this.#release();
+      if (schedule.now >= this.#hangsUntil) this.#releaseBlockedCalls();
     });
   }
 
@@ -87,17 +88,17 @@ export class DiskTimes {
   recover(): void {
     this.slowness = 1;
     this.#hangsUntil = 0;
-    this.#release();
+    this.#releaseBlockedCalls();
   }
 
   /** Completes the calls that were blocked by a hang. Their callbacks run as events of the machine's process. */
-  #release(): void {
-    for (const run of this.#held.splice(0)) this.quick(run);
+  #releaseBlockedCalls(): void {
+    for (const run of this.#blockedCalls.splice(0)) this.afterQuickCall(run);
   }
 
   /** Drops all pending callbacks. Called when the machine's process has ended. */
-  forget(): void {
-    this.#round = [];
-    this.#held = [];
+  dropPendingCalls(): void {
+    this.#batchedCalls = [];
+    this.#blockedCalls = [];
   }
 }

@@ -9,11 +9,11 @@ import { WalDamaged } from "../../../src/replication/wal/damage.ts";
 import type { WalFile } from "../../../src/replication/wal/files.ts";
 import { isFormatted } from "../../../src/replication/wal/format-record.ts";
 import { LogDirectory } from "../../../src/replication/wal/log-directory.ts";
-import { entry, identity } from "../../../src/replication/wal/model.test-support.ts";
+import { entry, testIdentity } from "../../../src/replication/wal/model.test-support.ts";
 import { WriteAheadLog } from "../../../src/replication/wal/write-ahead-log.ts";
 import { OneMachine } from "./one-machine.test-support.ts";
 
-const dir = "/order-1/log";
+const logPath = "/order-1/log";
 const segmentBytes = 8_192;
 
 class LogMachine extends OneMachine {
@@ -24,37 +24,37 @@ class LogMachine extends OneMachine {
   }
 
   get log(): LogDirectory {
-    return new LogDirectory(dir, this.files);
+    return new LogDirectory(logPath, this.files);
   }
 
   async format(): Promise<void> {
-    await WriteAheadLog.format(this.log, identity, { segmentBytes });
+    await WriteAheadLog.format(this.log, testIdentity, { segmentBytes });
   }
 
   open() {
-    return WriteAheadLog.open(this.log, identity, {
+    return WriteAheadLog.open(this.log, testIdentity, {
       segmentBytes,
       tailBytes: 1_000,
       onFatal: (error) => this.failures.push(error),
     });
   }
 
-  file(path: string): Promise<WalFile> {
+  createFile(path: string): Promise<WalFile> {
     return this.files.open(path, "new");
   }
 }
 
 /** Write entries from index `first` on, one after another, until `count` are durable. */
-async function fill(wal: WriteAheadLog, first: number, count: number): Promise<void> {
+async function appendEntries(wal: WriteAheadLog, first: number, count: number): Promise<void> {
   for (let index = first; index < first + count; index++) {
     await new Promise<void>((resolve) => wal.write({ entries: [entry(index, 1, 200)] }, resolve));
   }
 }
 
-async function logOf(machine: LogMachine, entries: number): Promise<void> {
+async function createLogWithEntries(machine: LogMachine, entries: number): Promise<void> {
   await machine.format();
   const { wal } = await machine.open();
-  await fill(wal, 1, entries);
+  await appendEntries(wal, 1, entries);
   await wal.close();
 }
 
@@ -86,7 +86,7 @@ longTest(
           });
         };
         write();
-        await machine.pass(random() * 30);
+        await machine.advanceTime(random() * 30);
         isDead = true;
         machine.crash(random() < 0.5 ? "die" : "losePower");
       }
@@ -99,11 +99,13 @@ longTest(
 test("a simulated disk gives the same latencies, and loses the same data in a power failure, for the same seed", async () => {
   const run = async (seed: number): Promise<string> => {
     const machine = new LogMachine(seed);
-    await logOf(machine, 20);
-    const file = await machine.file("/order-1/data");
+    await createLogWithEntries(machine, 20);
+    const file = await machine.createFile("/order-1/data");
     for (let at = 0; at < 40; at++) await file.pwrite(new Uint8Array(512).fill(at + 1), at * 512);
     machine.crash("losePower");
-    const opened = await machine.files.open(dir.replace("log", "data"), "existing").catch(() => undefined);
+    const opened = await machine.files
+      .open(logPath.replace("log", "data"), "existing")
+      .catch(() => undefined);
     const size = (await opened?.size()) ?? -1;
     const bytes = new Uint8Array(Math.max(0, size));
     await opened?.pread(bytes, 0);
@@ -118,7 +120,7 @@ test("on a simulated disk, data whose sync failed can be lost despite a later sy
   let lost = 0;
   for (let seed = 1; seed <= 20; seed++) {
     const machine = new LogMachine(seed);
-    const file = await machine.file("/order-1/data");
+    const file = await machine.createFile("/order-1/data");
     await machine.files.syncDirectory("/order-1");
     await file.pwrite(new Uint8Array([7]), 0);
     machine.disk.failNext("fdatasync");
@@ -133,11 +135,11 @@ test("on a simulated disk, data whose sync failed can be lost despite a later sy
   assert.ok(lost > 2 && lost < 18, `lost in ${lost} of 20`);
 
   const machine = new LogMachine(1);
-  await logOf(machine, 5);
+  await createLogWithEntries(machine, 5);
   const { wal } = await machine.open();
   machine.disk.failNext("fdatasync");
   wal.write({ entries: [entry(6, 1, 10)] }, () => assert.fail("it is not durable"));
-  while (machine.failures.length === 0) await machine.pass(1);
+  while (machine.failures.length === 0) await machine.advanceTime(1);
   // After a restart, the log must report only durable entries, so a power failure right afterwards must lose none of
   // them.
   machine.crash("die");
@@ -149,7 +151,7 @@ test("on a simulated disk, data whose sync failed can be lost despite a later sy
 test("a hung disk answers after it recovers, and a slow disk answers late", async () => {
   const machine = new LogMachine(3);
   machine.disk.times.latency.stallChance = 0;
-  const file = await machine.file("/data");
+  const file = await machine.createFile("/data");
   machine.disk.times.hang(500);
   const begun = machine.schedule.now;
   await file.pwrite(new Uint8Array(1), 0);
@@ -164,24 +166,24 @@ test("a hung disk answers after it recovers, and a slow disk answers late", asyn
 
 test("a simulated disk keeps hanging after its process is killed and restarted", async () => {
   const machine = new LogMachine(3);
-  const file = await machine.file("/data");
+  const file = await machine.createFile("/data");
   machine.disk.times.hang(100);
   let isDead = false;
   void file.fdatasync().then(() => assert.ok(!isDead, "the dead hear nothing"));
-  await machine.pass(10);
+  await machine.advanceTime(10);
   isDead = true;
   machine.crash("die");
   const begun = machine.schedule.now;
   await machine.files.open("/data", "existing");
   assert.ok(machine.schedule.now >= begun + 90);
-  await machine.pass(1_000);
+  await machine.advanceTime(1_000);
 });
 
 test("a simulated disk never completes calls that are made after its process has ended", async () => {
   const machine = new LogMachine(5);
   machine.disk.die();
   void machine.files.list("/").then(() => assert.fail("nobody asked"));
-  await machine.pass(1_000);
+  await machine.advanceTime(1_000);
   machine.disk.start();
   assert.deepEqual(await machine.files.list("/"), []);
 });
@@ -194,7 +196,7 @@ test("the write-ahead log treats a flipped bit in its last record as a torn writ
   assert.equal(empty.disk.truncateLog(1), false);
   for (let seed = 1; seed <= 20; seed++) {
     const machine = new LogMachine(seed);
-    await logOf(machine, 60);
+    await createLogWithEntries(machine, 60);
     const where = seed % 2 === 0 ? "last-record" : "middle";
     const place = machine.disk.flipBit(where);
     assert.equal(place, where === "middle" ? "before the end" : "at the end");
@@ -209,7 +211,7 @@ test("the write-ahead log treats a flipped bit in its last record as a torn writ
 
 test("a simulated disk's `truncateLog` fault removes the last log entry, and `loseEverything` removes all files", async () => {
   const machine = new LogMachine(2);
-  await logOf(machine, 10);
+  await createLogWithEntries(machine, 10);
   assert.ok(machine.disk.truncateLog(5));
   const { wal, recovered } = await machine.open();
   assert.equal(recovered.lastIndex, 9);
@@ -223,7 +225,7 @@ test("a simulated disk's `truncateLog` fault removes the last log entry, and `lo
 
 test("a full simulated disk refuses writes that need more space than is free, and accepts overwrites", async () => {
   const machine = new LogMachine(2);
-  const file = await machine.file("/data");
+  const file = await machine.createFile("/data");
   await file.pwrite(new Uint8Array(1_000), 0);
   machine.disk.setFreeBytes(100);
   assert.equal(await machine.files.freeBytes(), 100);

@@ -12,7 +12,7 @@ import { flipBit, logBase, truncateLog } from "./log-damage.ts";
 import type { Machine } from "./machine.ts";
 import { StoreFile } from "./store-file.ts";
 
-const syncs: ReadonlySet<Operation> = new Set<Operation>(["fdatasync", "fsync", "syncDirectory"]);
+const syncOperations: ReadonlySet<Operation> = new Set<Operation>(["fdatasync", "fsync", "syncDirectory"]);
 
 export class SimDisk {
   /** Everything on the disk is below this directory. */
@@ -20,17 +20,18 @@ export class SimDisk {
   readonly times: DiskTimes;
   readonly files: CrashFiles;
   readonly store: StoreFile;
-  readonly #failing: Operation[] = [];
+  readonly #operationsToFail: Operation[] = [];
 
   constructor(machine: Machine, directory: string) {
     this.directory = directory;
     const times = new DiskTimes(machine);
     this.times = times;
     this.files = new CrashFiles(machine.schedule.random, (operation, run) =>
-      syncs.has(operation) ? times.sync(run) : times.quick(run),
+      syncOperations.has(operation) ? times.sync(run) : times.afterQuickCall(run),
     );
     this.files.failedSyncForgets = true;
-    this.files.fault = (operation) => (this.#failing.length === 0 ? undefined : this.#fail(operation));
+    this.files.fault = (operation) =>
+      this.#operationsToFail.length === 0 ? undefined : this.#takePendingFailure(operation);
     this.store = new StoreFile(`${directory}/orders.sqlite`, times);
   }
 
@@ -49,7 +50,7 @@ export class SimDisk {
    * calls are never completed.
    */
   die(): void {
-    this.#end();
+    this.#endProcess();
     this.files.die();
   }
 
@@ -58,21 +59,21 @@ export class SimDisk {
    * change.
    */
   losePower(): void {
-    this.#end();
+    this.#endProcess();
     this.files.losePower();
   }
 
-  #end(): void {
-    this.#failing.length = 0;
+  #endProcess(): void {
+    this.#operationsToFail.length = 0;
     this.store.release();
-    this.times.forget();
+    this.times.dropPendingCalls();
     this.files.off = true;
   }
 
   /** Makes the disk usable again, for the next process. */
   start(): void {
     // Drop the calls that the previous process may have made after its end, within the same simulated event.
-    this.times.forget();
+    this.times.dropPendingCalls();
     this.store.release();
     this.files.off = false;
   }
@@ -82,18 +83,18 @@ export class SimDisk {
    * simulated kernel marks the pages as clean, so the data is not on disk until it is written again.
    */
   failNext(operation: Operation): void {
-    this.#failing.push(operation);
+    this.#operationsToFail.push(operation);
   }
 
   /** Whether a failure requested by `failNext` is still waiting for its call. */
   get willFail(): boolean {
-    return this.#failing.length > 0;
+    return this.#operationsToFail.length > 0;
   }
 
-  #fail(operation: Operation): Error | undefined {
-    const at = this.#failing.indexOf(operation);
+  #takePendingFailure(operation: Operation): Error | undefined {
+    const at = this.#operationsToFail.indexOf(operation);
     if (at < 0) return undefined;
-    this.#failing.splice(at, 1);
+    this.#operationsToFail.splice(at, 1);
     return Object.assign(new Error(`EIO: i/o error, ${operation}`), { code: "EIO", syscall: operation });
   }
 

@@ -6,17 +6,17 @@ import { basename, dirname } from "node:path";
 import { crc32 } from "node:zlib";
 import type { CrashFiles } from "../../../src/replication/wal/doubles/crash-files.ts";
 import {
-  groupField,
+  dataViewOf,
+  groupFieldOffsets,
   groupHeaderBytes,
   groupMagic,
+  parseSegmentNumber,
   segmentHeaderBytes,
-  segmentNumber,
-  viewOf,
 } from "../../../src/replication/wal/segment-format.ts";
 import type { Schedule } from "./schedule.ts";
 
 /** The location of a group: the log records that were appended by one write. */
-interface Group {
+interface RecordGroup {
   readonly path: string;
   readonly offset: number;
   /** The offset just after the group's last byte. */
@@ -24,13 +24,13 @@ interface Group {
 }
 
 /** Parses the bytes of one log segment file, and returns the locations of its record groups, in order. */
-function groupsOf(path: string, bytes: Uint8Array): Group[] {
-  const view = viewOf(bytes);
-  const groups: Group[] = [];
+function parseRecordGroups(path: string, bytes: Uint8Array): RecordGroup[] {
+  const view = dataViewOf(bytes);
+  const groups: RecordGroup[] = [];
   let offset = segmentHeaderBytes;
   while (offset + groupHeaderBytes <= bytes.length) {
-    if (view.getUint32(offset + groupField.magic, true) !== groupMagic) break;
-    const end = offset + groupHeaderBytes + view.getUint32(offset + groupField.length, true);
+    if (view.getUint32(offset + groupFieldOffsets.magic, true) !== groupMagic) break;
+    const end = offset + groupHeaderBytes + view.getUint32(offset + groupFieldOffsets.length, true);
     if (end > bytes.length) break;
     groups.push({ path, offset, end });
     offset = end;
@@ -38,14 +38,14 @@ function groupsOf(path: string, bytes: Uint8Array): Group[] {
   return groups;
 }
 
-const numberOf = (path: string): number => segmentNumber(basename(path)) ?? 0;
+const segmentNumberOfPath = (path: string): number => parseSegmentNumber(basename(path)) ?? 0;
 
 /** Returns the record groups of all log segments, the oldest first. Segments of quarantined logs are skipped. */
-export function allGroups(files: CrashFiles): Group[] {
+export function allRecordGroups(files: CrashFiles): RecordGroup[] {
   return files.paths
-    .filter((path) => segmentNumber(basename(path)) !== undefined && !path.includes(".set-aside-"))
-    .sort((a, b) => numberOf(a) - numberOf(b))
-    .flatMap((path) => groupsOf(path, files.bytes(path)));
+    .filter((path) => parseSegmentNumber(basename(path)) !== undefined && !path.includes(".set-aside-"))
+    .sort((a, b) => segmentNumberOfPath(a) - segmentNumberOfPath(b))
+    .flatMap((path) => parseRecordGroups(path, files.bytes(path)));
 }
 
 /** Where the log in `directory` begins: the index before its first entry, and its first segment. */
@@ -63,10 +63,10 @@ export function logBase(
  * Whether a record group's checksum is valid; it is not if the group is torn or damaged. Each checksum is chained to
  * that of the `previous` group.
  */
-function isIntact(files: CrashFiles, group: Group, previous: Group): boolean {
-  const chainOf = ({ path, offset }: Group): number =>
-    viewOf(files.bytes(path)).getUint32(offset + groupField.chain, true);
-  const covered = files.bytes(group.path).subarray(group.offset + groupField.self, group.end);
+function isIntact(files: CrashFiles, group: RecordGroup, previous: RecordGroup): boolean {
+  const chainOf = ({ path, offset }: RecordGroup): number =>
+    dataViewOf(files.bytes(path)).getUint32(offset + groupFieldOffsets.chain, true);
+  const covered = files.bytes(group.path).subarray(group.offset + groupFieldOffsets.self, group.end);
   return crc32(covered, chainOf(previous)) === chainOf(group);
 }
 
@@ -82,8 +82,8 @@ export function flipBit(
   schedule: Schedule,
   where: "last-record" | "middle",
 ): "before the end" | "at the end" | undefined {
-  const groups = allGroups(files);
-  const isSynced = ({ path, offset, end }: Group): boolean => files.isSynced(path, offset, end);
+  const groups = allRecordGroups(files);
+  const isSynced = ({ path, offset, end }: RecordGroup): boolean => files.isSynced(path, offset, end);
   const synced = (where === "middle" ? groups.slice(0, -1) : groups.slice(-1)).filter(isSynced);
   // Half of the time, the bit is near the end, in entries that may not be applied yet.
   const choice = schedule.chance(0.5) ? synced : synced.slice(-5);
@@ -91,18 +91,18 @@ export function flipBit(
   const group = schedule.pick(choice);
   const place = groups.indexOf(group);
   const isFollowed = groups.some(
-    (later, i) => i > place && isSynced(later) && isIntact(files, later, groups[i - 1] as Group),
+    (later, i) => i > place && isSynced(later) && isIntact(files, later, groups[i - 1] as RecordGroup),
   );
   const bytes = files.bytes(group.path);
   const at = schedule.between(group.offset, group.end - 1);
   bytes[at] = (bytes[at] ?? 0) ^ (1 << schedule.between(0, 7));
-  const isCurrent = numberOf(group.path) >= logBase(files, dirname(group.path)).segment;
+  const isCurrent = segmentNumberOfPath(group.path) >= logBase(files, dirname(group.path)).segment;
   return isFollowed && isCurrent ? "before the end" : "at the end";
 }
 
 /** Cut this many bytes off the end of the newest records. Returns false if there are none. */
 export function truncateLog(files: CrashFiles, bytes: number): boolean {
-  const last = allGroups(files).at(-1);
+  const last = allRecordGroups(files).at(-1);
   if (last === undefined) return false;
   files.truncate(last.path, Math.max(0, last.end - bytes));
   return true;

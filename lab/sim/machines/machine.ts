@@ -18,7 +18,7 @@ export class Machine implements EventOwner {
   readonly schedule: Schedule;
   readonly #rate: number;
   /** Chosen at each process start so that the monotonic clock starts near zero, as in Node. */
-  #offset = 0;
+  #clockOffsetMs = 0;
   /** Offset of the wall clock from true time. */
   wallOffsetMs = 0;
   /** When the wall clock's offset last changed. */
@@ -31,7 +31,7 @@ export class Machine implements EventOwner {
   isRunning = false;
   isPaused = false;
   /** How often the machine was paused. */
-  pauses = 0;
+  pauseCount = 0;
   /** Whether the machine has power. Killing a process does not change this. */
   hasPower = true;
   /**
@@ -42,7 +42,7 @@ export class Machine implements EventOwner {
   /** Events that arrived during a pause. */
   readonly inbox: Event[] = [];
   /** How many events wait for the end of a pause, or were delayed by it and have not run yet. */
-  #delayed = 0;
+  #delayedEventCount = 0;
 
   constructor(schedule: Schedule, { name, rate = 1 }: MachineOptions) {
     this.name = name;
@@ -52,31 +52,31 @@ export class Machine implements EventOwner {
 
   /** The monotonic clock in milliseconds. */
   get clock(): number {
-    return this.#offset + this.schedule.now * this.#rate;
+    return this.#clockOffsetMs + this.schedule.now * this.#rate;
   }
 
   /** Convert a duration of this machine's clock to true time. */
-  trueMs(ms: number): number {
+  toTrueMs(ms: number): number {
     return ms / this.#rate;
   }
 
   /** Start a process; all events of the previous one are dropped. */
-  begin(): void {
+  startProcess(): void {
     this.generation++;
-    this.#offset = 20 + this.schedule.random() * 80 - this.schedule.now * this.#rate;
+    this.#clockOffsetMs = 20 + this.schedule.random() * 80 - this.schedule.now * this.#rate;
     this.isRunning = true;
     this.isPaused = false;
     this.inbox.length = 0;
-    this.#delayed = 0;
+    this.#delayedEventCount = 0;
   }
 
   /** End the process immediately. */
-  end(): void {
+  endProcess(): void {
     this.generation++;
     this.isRunning = false;
     this.isPaused = false;
     this.inbox.length = 0;
-    this.#delayed = 0;
+    this.#delayedEventCount = 0;
   }
 
   /**
@@ -86,14 +86,14 @@ export class Machine implements EventOwner {
    */
   deliver(run: () => void, source?: object): void {
     if (!this.isRunning) return;
-    if (this.isPaused || this.#delayed > 0) this.#delay("input", run, source);
+    if (this.isPaused || this.#delayedEventCount > 0) this.#delay("input", run, source);
     else run();
   }
 
   #delay(kind: EventKind, run: () => void, source: object | undefined): void {
-    this.#delayed++;
+    this.#delayedEventCount++;
     const delayed = (): void => {
-      this.#delayed--;
+      this.#delayedEventCount--;
       run();
     };
     this.schedule.runOn(this, 0, kind, delayed, source);
@@ -105,7 +105,7 @@ export class Machine implements EventOwner {
   }
 
   pause(): void {
-    this.pauses++;
+    this.pauseCount++;
     this.isPaused = true;
   }
 
@@ -128,7 +128,7 @@ export class Machine implements EventOwner {
     while (timers.length > 0 || inputs.length > 0) {
       const timer = how === "mixed" ? schedule.chance(0.5) : how === "timers first";
       const event = (timer ? timers : inputs).shift() ?? (timer ? inputs : timers).shift();
-      if (event?.run !== undefined) this.#again(event);
+      if (event?.run !== undefined) this.#reschedule(event);
     }
   }
 
@@ -136,7 +136,7 @@ export class Machine implements EventOwner {
    * Schedules an event that a pause has delayed. It runs through the original event object, so that its owner can still
    * cancel it.
    */
-  #again(event: Event): void {
+  #reschedule(event: Event): void {
     const { generation } = this;
     const again = (): void => {
       if (event.generation === generation) event.run?.();

@@ -50,9 +50,9 @@ export class Channel {
   readonly from: Machine;
   readonly to: Machine;
   /** Arrival time of the last message; later messages do not arrive earlier. */
-  lastAt = 0;
+  lastArrivalMs = 0;
   /** Messages that wait until a cut is healed. */
-  readonly held: (() => void)[] = [];
+  readonly blockedMessages: (() => void)[] = [];
 
   constructor(from: Machine, to: Machine) {
     this.from = from;
@@ -69,7 +69,7 @@ export type Payload =
   | { readonly kind: "http"; readonly request: { readonly method: string }; readonly status?: number };
 
 /** An observer of the network. It sees each message that has a payload, and can drop it. */
-export interface Tap {
+export interface NetworkTap {
   /** Called when a message is sent. Returns the function that the network calls on arrival, in place of `arrive`. */
   sent(channel: Channel, payload: Payload, arrive: () => void): () => void;
   /**
@@ -87,25 +87,25 @@ export interface ExitListener {
 export class Network {
   readonly schedule: Schedule;
   readonly conditions: NetworkConditions;
-  readonly #normal: NetworkConditions;
+  readonly #normalConditions: NetworkConditions;
   /** Open servers by port. */
   readonly listening = new Map<number, { readonly machine: Machine; readonly server: unknown }>();
   readonly #cuts = new Map<Machine, Set<Machine>>();
-  readonly #held = new Set<Channel>();
-  readonly #attached = new Map<Machine, Set<ExitListener>>();
+  readonly #blockedChannels = new Set<Channel>();
+  readonly #exitListeners = new Map<Machine, Set<ExitListener>>();
   readonly #extraMs = new Map<Machine, number>();
   #lag: { readonly from: Machine; readonly to: Machine; readonly untilMs: number } | undefined;
 
   /** `normal` overrides the fault-free network conditions, which by default are those of a data center. */
   constructor(schedule: Schedule, normal: Partial<NetworkConditions> = {}) {
     this.schedule = schedule;
-    this.#normal = { ...normalConditions, ...normal };
-    this.conditions = { ...this.#normal };
+    this.#normalConditions = { ...normalConditions, ...normal };
+    this.conditions = { ...this.#normalConditions };
   }
 
-  tap: Tap | undefined;
+  tap: NetworkTap | undefined;
   /** How often cuts were healed. */
-  heals = 0;
+  healCount = 0;
   /** The longest delay of any message so far. */
   slowestMs = 0;
   /** The machine that owns each port, with or without a server. */
@@ -136,7 +136,7 @@ export class Network {
   }
 
   /** Delay everything that a machine sends or receives. */
-  slow(machine: Machine, ms: number): void {
+  slowDownMachine(machine: Machine, ms: number): void {
     this.#extraMs.set(machine, ms);
   }
 
@@ -144,24 +144,24 @@ export class Network {
    * Holds back the messages from one machine to another until `ms` milliseconds from now. Only one such lag exists at a
    * time, so this replaces any earlier one.
    */
-  lag(from: Machine, to: Machine, ms: number): void {
+  delayLink(from: Machine, to: Machine, ms: number): void {
     this.#lag = { from, to, untilMs: this.schedule.now + ms };
   }
 
   /** Heal all cuts. TCP retransmits the held messages after a random time. */
   heal(): void {
-    this.heals++;
+    this.healCount++;
     this.#cuts.clear();
     this.#extraMs.clear();
-    const held = [...this.#held];
-    this.#held.clear();
+    const held = [...this.#blockedChannels];
+    this.#blockedChannels.clear();
     for (const channel of held) {
-      this.schedule.after(this.schedule.random() * resendMs, () => this.#release(channel));
+      this.schedule.after(this.schedule.random() * resendMs, () => this.#releaseChannel(channel));
     }
   }
 
   reset(): void {
-    Object.assign(this.conditions, this.#normal);
+    Object.assign(this.conditions, this.#normalConditions);
     this.heal();
   }
 
@@ -171,13 +171,13 @@ export class Network {
    */
   carry(channel: Channel, deliver: () => void, payload?: Payload): void {
     const arrive = (payload && this.tap?.sent(channel, payload, deliver)) ?? deliver;
-    if (channel.held.length > 0 || this.isCut(channel.from, channel.to)) {
-      channel.held.push(arrive);
-      this.#held.add(channel);
+    if (channel.blockedMessages.length > 0 || this.isCut(channel.from, channel.to)) {
+      channel.blockedMessages.push(arrive);
+      this.#blockedChannels.add(channel);
       return;
     }
-    const at = Math.max(channel.lastAt, this.schedule.now + this.#delayMs(channel));
-    channel.lastAt = at;
+    const at = Math.max(channel.lastArrivalMs, this.schedule.now + this.#delayMs(channel));
+    channel.lastArrivalMs = at;
     this.tap?.departed(arrive, at);
     this.slowestMs = Math.max(this.slowestMs, at - this.schedule.now);
     this.schedule.after(at - this.schedule.now, arrive);
@@ -203,21 +203,21 @@ export class Network {
     return isDoubled ? 2 : 1;
   }
 
-  attach(machine: Machine, one: ExitListener): void {
-    const attached = this.#attached.get(machine) ?? new Set();
-    this.#attached.set(machine, attached.add(one));
+  addExitListener(machine: Machine, one: ExitListener): void {
+    const attached = this.#exitListeners.get(machine) ?? new Set();
+    this.#exitListeners.set(machine, attached.add(one));
   }
 
-  detach(machine: Machine, one: ExitListener): void {
-    this.#attached.get(machine)?.delete(one);
+  removeExitListener(machine: Machine, one: ExitListener): void {
+    this.#exitListeners.get(machine)?.delete(one);
   }
 
   /** Closes a machine's ports and connections, as the operating system does when a process ends. */
-  ended(machine: Machine): void {
+  processEnded(machine: Machine): void {
     for (const [port, { machine: owner }] of this.listening)
       if (owner === machine) this.listening.delete(port);
-    const attached = [...(this.#attached.get(machine) ?? [])];
-    this.#attached.delete(machine);
+    const attached = [...(this.#exitListeners.get(machine) ?? [])];
+    this.#exitListeners.delete(machine);
     for (const one of attached) one.ended();
   }
 
@@ -242,12 +242,12 @@ export class Network {
     return ms + (this.#extraMs.get(from) ?? 0) + (this.#extraMs.get(to) ?? 0);
   }
 
-  #release(channel: Channel): void {
+  #releaseChannel(channel: Channel): void {
     // The link may have been cut again meanwhile.
     if (this.isCut(channel.from, channel.to)) {
-      this.#held.add(channel);
+      this.#blockedChannels.add(channel);
       return;
     }
-    for (const arrive of channel.held.splice(0)) this.carry(channel, arrive);
+    for (const arrive of channel.blockedMessages.splice(0)) this.carry(channel, arrive);
   }
 }

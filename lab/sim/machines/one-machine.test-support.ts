@@ -10,9 +10,9 @@ import { SimDisk } from "./disk.ts";
 import { Machine } from "./machine.ts";
 import { Schedule } from "./schedule.ts";
 
-let current: OneMachine | undefined;
+let activeMachine: OneMachine | undefined;
 after(() => {
-  current = undefined;
+  activeMachine = undefined;
 });
 
 export class OneMachine {
@@ -23,17 +23,17 @@ export class OneMachine {
   constructor(seed = 1) {
     this.schedule = new Schedule(seed);
     this.machine = new Machine(this.schedule, { name: "order-1" });
-    this.machine.begin();
+    this.machine.startProcess();
     this.disk = new SimDisk(this.machine, "/order-1");
     enterWorld(this.schedule);
     unmountAll();
     mount(this.disk);
-    current = this;
+    activeMachine = this;
     void this.#run();
   }
 
   async #run(): Promise<void> {
-    while (current === this) {
+    while (activeMachine === this) {
       await this.schedule.run(this.schedule.now + 1);
       // Test code that runs between two events counts as code of this machine's process.
       this.schedule.machine = this.machine;
@@ -48,7 +48,7 @@ export class OneMachine {
     });
   }
 
-  pass(ms: number): Promise<void> {
+  advanceTime(ms: number): Promise<void> {
     return new Promise((resolve) => {
       this.schedule.runOn(this.machine, ms, "timer", resolve);
     });
@@ -56,9 +56,9 @@ export class OneMachine {
 
   /** End the process, and begin the next one. */
   crash(how: "die" | "losePower" = "die"): void {
-    this.machine.end();
+    this.machine.endProcess();
     this.disk[how]();
-    this.machine.begin();
+    this.machine.startProcess();
     this.disk.start();
   }
 }

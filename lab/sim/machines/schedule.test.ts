@@ -35,12 +35,12 @@ describe("the simulator's scheduler", () => {
     const schedule = new Schedule(1);
     const machine = new Machine(schedule, { name: "one" });
     const ran: string[] = [];
-    machine.begin();
+    machine.startProcess();
     schedule.runOn(machine, 5, "timer", () => ran.push("of the first generation"));
     schedule.after(1, () => {
-      machine.end();
+      machine.endProcess();
       schedule.runOn(machine, 1, "timer", () => ran.push("of no generation"));
-      machine.begin();
+      machine.startProcess();
       schedule.runOn(machine, 5, "timer", () => ran.push("of the second generation"));
     });
     await schedule.run(10);
@@ -51,7 +51,7 @@ describe("the simulator's scheduler", () => {
     const schedule = new Schedule(1);
     const machine = new Machine(schedule, { name: "one" });
     const ran: string[] = [];
-    machine.begin();
+    machine.startProcess();
     schedule.runOn(machine, 1, "input", () => ran.push(`first at ${schedule.now}`));
     schedule.runOn(machine, 2, "input", () => ran.push(`second at ${schedule.now}`));
     const cancelled = schedule.runOn(machine, 3, "timer", () => ran.push("cancelled"));
@@ -71,7 +71,7 @@ describe("the simulator's scheduler", () => {
       const machine = new Machine(schedule, { name: "one" });
       const [first, second] = [{}, {}];
       const ran: string[] = [];
-      machine.begin();
+      machine.startProcess();
       machine.pause();
       for (const [name, source] of [
         ["a1", first],
@@ -99,7 +99,7 @@ describe("the simulator's scheduler", () => {
     const schedule = new Schedule(1);
     const machine = new Machine(schedule, { name: "one" });
     machine.onError = (error) => errors.push(error);
-    machine.begin();
+    machine.startProcess();
     schedule.runOn(machine, 1, "timer", () => {
       throw new Error("of one");
     });
@@ -155,6 +155,6 @@ describe("a simulated machine's monotonic clock", () => {
     const before = machine.clock;
     await schedule.run(1_000);
     assert.ok(Math.abs(machine.clock - before - 1_050) < 1e-6);
-    assert.equal(machine.trueMs(1_050), 1_000);
+    assert.equal(machine.toTrueMs(1_050), 1_000);
   });
 });

@@ -72,8 +72,8 @@ export class Schedule {
   readonly #trace: ((line: string) => void) | undefined;
   /** The pending events, as a binary heap. */
   readonly #events: Event[] = [];
-  #scheduled = 0;
-  #broken: unknown;
+  #nextEventNumber = 0;
+  #failure: unknown;
 
   constructor(seed: number, trace?: (line: string) => void) {
     this.random = seededRandom(seed);
@@ -102,7 +102,7 @@ export class Schedule {
 
   /** Schedules an event that belongs to no machine, so that kills and pauses do not affect it. */
   after(delayMs: number, run: () => void): Event {
-    return this.#add(this.now + delayMs, undefined, "input", run, undefined);
+    return this.#addEvent(this.now + delayMs, undefined, "input", run, undefined);
   }
 
   /**
@@ -110,12 +110,12 @@ export class Schedule {
    * same `source` keep their order across a pause.
    */
   runOn(machine: EventOwner, delayMs: number, kind: EventKind, run: () => void, source?: object): Event {
-    return this.#add(this.now + delayMs, machine, kind, run, source);
+    return this.#addEvent(this.now + delayMs, machine, kind, run, source);
   }
 
   /** Aborts the simulation: the promise returned by `run` rejects with `error`. Errors after the first are ignored. */
   fail(error: unknown): void {
-    this.#broken ??= error;
+    this.#failure ??= error;
   }
 
   /** Run events until the virtual time `end`, or until `fail`. */
@@ -124,13 +124,13 @@ export class Schedule {
       let left = eventsPerTurn;
       const turn = (): void => {
         this.machine = undefined;
-        if (this.#broken !== undefined) return reject(this.#broken);
-        const event = this.#next(end);
+        if (this.#failure !== undefined) return reject(this.#failure);
+        const event = this.#popDueEvent(end);
         if (event === undefined) {
           this.now = end;
           return resolve();
         }
-        this.#take(event);
+        this.#runEvent(event);
         if (--left > 0) return queueMicrotask(settled);
         left = eventsPerTurn;
         realImmediate(turn);
@@ -147,14 +147,14 @@ export class Schedule {
    * promises.
    */
   runNow(end: number): void {
-    for (let event = this.#next(end); event !== undefined; event = this.#next(end)) {
-      this.#take(event);
-      if (this.#broken !== undefined) throw this.#broken;
+    for (let event = this.#popDueEvent(end); event !== undefined; event = this.#popDueEvent(end)) {
+      this.#runEvent(event);
+      if (this.#failure !== undefined) throw this.#failure;
     }
     this.now = end;
   }
 
-  #take(event: Event): void {
+  #runEvent(event: Event): void {
     const { machine, run } = event;
     if (run === undefined) return;
     this.now = event.at;
@@ -176,7 +176,7 @@ export class Schedule {
     }
   }
 
-  #add(
+  #addEvent(
     at: number,
     machine: EventOwner | undefined,
     kind: EventKind,
@@ -186,7 +186,7 @@ export class Schedule {
     const events = this.#events;
     // Events that an ended process schedules in its last event are dropped.
     const generation = machine === undefined ? 0 : machine.isRunning ? machine.generation : noGeneration;
-    const event = { at, number: this.#scheduled++, machine, generation, kind, source, run };
+    const event = { at, number: this.#nextEventNumber++, machine, generation, kind, source, run };
     let index = events.length;
     events.push(event);
     while (index > 0) {
@@ -200,7 +200,7 @@ export class Schedule {
   }
 
   /** Remove and return the next event that is due by `end`. */
-  #next(end: number): Event | undefined {
+  #popDueEvent(end: number): Event | undefined {
     for (;;) {
       const first = this.#events[0];
       if (first === undefined || first.at > end) return undefined;

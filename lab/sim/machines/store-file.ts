@@ -7,7 +7,7 @@
  */
 import { OperatingFailure } from "../../../src/lib/failure.ts";
 import type { QuarantinedFile } from "../../../src/storage/sqlite/file/damage.ts";
-import type { Identity } from "../../../src/storage/sqlite/file/database.ts";
+import type { ReplicaIdentity } from "../../../src/storage/sqlite/file/database.ts";
 import { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 import type { DiskTimes } from "./disk-times.ts";
 
@@ -23,7 +23,7 @@ export class StoreFile {
   readonly times: DiskTimes;
   rows = new MemoryStore();
   /** The replica that created the file; `undefined` if there is none. */
-  owner: Identity | undefined;
+  owner: ReplicaIdentity | undefined;
   /** Why the file is unreadable, if it is. The next start must then quarantine it. */
   damage: string | undefined;
   /**
@@ -37,7 +37,7 @@ export class StoreFile {
   isLocked = false;
   /** Called when the process ends, to decide whether its unfinished transaction becomes durable or is lost. */
   endTransaction: () => void = () => {};
-  #setAsides = 0;
+  #quarantineCount = 0;
 
   constructor(path: string, times: DiskTimes) {
     this.path = path;
@@ -51,11 +51,11 @@ export class StoreFile {
   }
 
   /** Quarantines the database file, and replaces it by an empty one. Returns `undefined` if there is no file. */
-  setAside(reason: string): QuarantinedFile | undefined {
+  quarantine(reason: string): QuarantinedFile | undefined {
     this.damage = undefined;
     if (this.owner === undefined) return undefined;
     this.lose();
-    this.refilling = { reason, file: `${this.path}.set-aside-${++this.#setAsides}` };
+    this.refilling = { reason, file: `${this.path}.set-aside-${++this.#quarantineCount}` };
     return this.refilling;
   }
 

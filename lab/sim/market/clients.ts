@@ -17,7 +17,7 @@ const openWritesMax = 200;
 /**
  * The share of requests that put their idempotency key in quotes. The market must treat both spellings as the same key.
  */
-const quotedChance = 0.2;
+const quotedKeyChance = 0.2;
 
 export interface ClientEvents {
   /** Called when the market has carried out or refused a request. */
@@ -46,17 +46,17 @@ export class Clients {
   /** When orders were answered, in virtual milliseconds. */
   readonly answeredAt: number[] = [];
   /** Names of items that a client tried to add. */
-  readonly added = new Set<string>();
+  readonly addedItemNames = new Set<string>();
   /** Requests that are in flight. */
   #openWrites = 0;
   /** Requests that will be sent again. */
-  #retries = 0;
+  #pendingRetries = 0;
   /** One more than the highest order number that any client has seen. */
-  nextNumber = 0;
+  nextOrderNumber = 0;
   readonly #market: MarketDefinition;
   readonly events: ClientEvents;
-  #lastKey = 0;
-  readonly #lastChanges = new Map<string, number>();
+  #lastKeyNumber = 0;
+  readonly #lastChangePositions = new Map<string, number>();
   /** Once this is set, clients start no new operations. */
   isStopped = false;
   /**
@@ -76,8 +76,8 @@ export class Clients {
       this.items.add({ id: i + 1, name, sku, priceMinor, quantity });
   }
 
-  newKey(): string {
-    return `key-${++this.#lastKey}`;
+  newIdempotencyKey(): string {
+    return `key-${++this.#lastKeyNumber}`;
   }
 
   /** Calls `act` about every `everyMs` milliseconds, until the clients are stopped. */
@@ -95,13 +95,13 @@ export class Clients {
     return this.#openWrites >= openWritesMax;
   }
 
-  pathOf(item: string): string {
+  itemPath(item: string): string {
     return `/${this.#market.resource}/${item}`;
   }
 
   /** The log position of the item's latest change that any client has seen, or `undefined` if there is none. */
-  lastChangeOf(item: string): number | undefined {
-    return this.#lastChanges.get(item);
+  lastChangePosition(item: string): number | undefined {
+    return this.#lastChangePositions.get(item);
   }
 
   request(port: number, { sender = this.sender, ...request }: ClientRequest): Promise<Outcome> {
@@ -113,7 +113,7 @@ export class Clients {
    * `isBusy` and `isIdle`.
    */
   async send(port: number, request: ClientRequest, key?: string): Promise<Outcome> {
-    const written = key !== undefined && this.schedule.chance(quotedChance) ? `"${key}"` : key;
+    const written = key !== undefined && this.schedule.chance(quotedKeyChance) ? `"${key}"` : key;
     const headers = { ...request.headers, ...(written !== undefined && { "idempotency-key": written }) };
     this.#openWrites++;
     const outcome = await this.request(port, { ...request, headers });
@@ -123,26 +123,26 @@ export class Clients {
 
   /** Waits `ms` milliseconds before a retry. Meanwhile, `isIdle` is false. */
   async waitToRetry(ms: number): Promise<void> {
-    this.#retries++;
+    this.#pendingRetries++;
     await this.http.wait(ms);
-    this.#retries--;
+    this.#pendingRetries--;
   }
 
   /** Whether no write is in flight, and none is waiting to be retried. */
   get isIdle(): boolean {
-    return this.#openWrites === 0 && this.#retries === 0;
+    return this.#openWrites === 0 && this.#pendingRetries === 0;
   }
 
   /** Add an operation to the history. */
   record(operation: Operation): void {
     this.history.push(operation);
-    this.items.learn(operation);
+    this.items.updateFromAnswer(operation);
     const { op, status, item, lines, position = null, value } = operation;
     if (op === "read" && (value?.quantity ?? 0) > (this.#market.maxQuantity ?? Number.POSITIVE_INFINITY))
       this.coverage.reached("a stock was above the market's maximum");
     if (status !== 200 || !changesItems(op) || position === null) return;
     for (const name of lines?.map((line) => line.item) ?? (item === undefined ? [] : [item]))
-      this.#lastChanges.set(name, Math.max(position, this.#lastChanges.get(name) ?? 0));
+      this.#lastChangePositions.set(name, Math.max(position, this.#lastChangePositions.get(name) ?? 0));
   }
 
   /** Called when the market carried out or refused a request. */
@@ -150,7 +150,8 @@ export class Clients {
     this.events.answered(operation);
     if (!placesOrder(operation)) return;
     this.answeredAt.push(this.schedule.now);
-    if (operation.number !== undefined) this.nextNumber = Math.max(this.nextNumber, operation.number + 1);
+    if (operation.number !== undefined)
+      this.nextOrderNumber = Math.max(this.nextOrderNumber, operation.number + 1);
   }
 }
 

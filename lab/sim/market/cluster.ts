@@ -24,10 +24,10 @@ import type { Network } from "../machines/network.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import { openEngine } from "../modules/engine.ts";
 import { simulatedCluster } from "../modules/net.ts";
-import { type Coverage, situationOf } from "../world/coverage.ts";
+import { type Coverage, situationForEvent } from "../world/coverage.ts";
 import { type ProcessEvents, SimProcess } from "../world/process.ts";
 import { Invariants } from "./invariants.ts";
-import { IsolationRules } from "./isolation-rules.ts";
+import { IsolationInvariants } from "./isolation-invariants.ts";
 import { OrderReplica } from "./order-replica.ts";
 import type { ReplicaRows } from "./replica-rows.ts";
 
@@ -38,7 +38,7 @@ export interface ClusterEvents extends Pick<ProcessEvents, "died" | "emitted"> {
   rowProblem(rows: ReplicaRows): string | undefined;
 }
 
-interface ClusterKind {
+interface ClusterOptions {
   /**
    * Whether the replicas keep their log in a simulated external engine, such as etcd, instead of using the built-in
    * Raft.
@@ -51,20 +51,20 @@ interface ClusterKind {
   readonly frontendSettings: object;
 }
 
-const ports = { order: 1_000, catalog: 2_000, frontend: 3_000 } as const;
-type Role = keyof typeof ports;
+const basePorts = { order: 1_000, catalog: 2_000, frontend: 3_000 } as const;
+type Role = keyof typeof basePorts;
 
-function address(role: Role, id: number): ServiceAddress {
-  return { id, name: `${role}-${id}`, host: "simulated", port: ports[role] + id };
+function simulatedAddress(role: Role, id: number): ServiceAddress {
+  return { id, name: `${role}-${id}`, host: "simulated", port: basePorts[role] + id };
 }
 
 const addressesOfRole = (role: Role, count: number): ServiceAddress[] =>
-  Array.from({ length: count }, (_, i) => address(role, i + 1));
+  Array.from({ length: count }, (_, i) => simulatedAddress(role, i + 1));
 
 /**
  * Draws a market definition with few items, small stocks and low limits, so that orders compete and some are refused.
  */
-function definitionOf(schedule: Schedule): MarketDefinition {
+function drawMarketDefinition(schedule: Schedule): MarketDefinition {
   const maxQuantity = schedule.pick([40, 250, 1_000]);
   const maxPerOrder = schedule.pick([undefined, undefined, 8]);
   const quantity = (): number => Math.min(maxQuantity, schedule.pick([5, 30, 200]));
@@ -85,7 +85,7 @@ function definitionOf(schedule: Schedule): MarketDefinition {
 }
 
 /** Interval at which the replicas' reported states are compared. */
-const checkEveryMs = 500;
+const invariantCheckIntervalMs = 500;
 
 export class SimCluster implements SimulatedSystem {
   readonly schedule: Schedule;
@@ -107,24 +107,24 @@ export class SimCluster implements SimulatedSystem {
   /** Ids of the initial members. */
   readonly #bootstrapIds: readonly number[];
   #addresses: readonly ServiceAddress[];
-  #lastReplica: number;
-  readonly #log: { readonly segmentBytes: number; readonly keptLogBytes: number };
+  #lastReplicaId: number;
+  readonly #logSettings: { readonly segmentBytes: number; readonly keptLogBytes: number };
   readonly #events: ClusterEvents;
   readonly #invariants: Invariants;
-  readonly #isolation: IsolationRules;
+  readonly #isolation: IsolationInvariants;
   readonly #highestPosition = { value: 0 };
   /**
    * The processes that have stopped with an error since the external engine lost the log, or `undefined` if it has not
    * lost the log.
    */
-  #failed: Set<SimProcess> | undefined;
+  #failedSinceLogLoss: Set<SimProcess> | undefined;
 
   readonly hasEngine: boolean;
 
   constructor(
     network: Network,
     coverage: Coverage,
-    { hasEngine, otherItems, locations, frontendSettings }: ClusterKind,
+    { hasEngine, otherItems, locations, frontendSettings }: ClusterOptions,
     events: ClusterEvents,
   ) {
     const { schedule } = network;
@@ -134,7 +134,7 @@ export class SimCluster implements SimulatedSystem {
     this.hasEngine = hasEngine;
     this.#events = events;
     this.#invariants = new Invariants(events.broken, events.rowProblem);
-    this.definition = definitionOf(schedule);
+    this.definition = drawMarketDefinition(schedule);
     const items = [...this.definition.items, ...otherItems];
     const market = { ...this.definition, items, ...(locations.length > 0 && { locations }) };
     this.wholeDefinition = market;
@@ -142,16 +142,16 @@ export class SimCluster implements SimulatedSystem {
     const bootstrapIds = addressesOfRole("order", schedule.pick([3, 3, 3, 5]));
     this.#addresses = bootstrapIds;
     this.#bootstrapIds = bootstrapIds.map(({ id }) => id);
-    this.#lastReplica = bootstrapIds.length;
+    this.#lastReplicaId = bootstrapIds.length;
     const catalogs = addressesOfRole("catalog", schedule.pick([0, 1, 2, 2]));
     const frontends = addressesOfRole("frontend", schedule.pick([1, 2, 2, 3]));
     const cache = schedule.pick([0, 2, 64, 64, 64]);
-    this.#log = {
+    this.#logSettings = {
       segmentBytes: schedule.pick([2 * 1024, 4 * 1024, 16 * 1024, 1024 * 1024]),
       keptLogBytes: schedule.pick([0, 0, 0, 1024 * 1024]),
     };
     this.#replicas = bootstrapIds.map((self) => this.#newReplica(self));
-    this.#isolation = new IsolationRules(network, [...this.#replicas], events.broken);
+    this.#isolation = new IsolationInvariants(network, [...this.#replicas], events.broken);
     const cluster = simulatedCluster;
     const common = (self: ServiceAddress) => {
       return { name: self.name, id: self.id, cluster, orders: this.#addresses, listen: self };
@@ -182,8 +182,8 @@ export class SimCluster implements SimulatedSystem {
    * terms may repeat, without failing the run. Returns a set that collects the stopped processes.
    */
   expectLostLog(): ReadonlySet<SimProcess> {
-    this.#failed = new Set();
-    return this.#failed;
+    this.#failedSinceLogLoss = new Set();
+    return this.#failedSinceLogLoss;
   }
 
   get processes(): readonly SimProcess[] {
@@ -207,7 +207,7 @@ export class SimCluster implements SimulatedSystem {
   async begin(): Promise<void> {
     for (const replica of this.#replicas) {
       let isFormatted = false;
-      this.#format(replica, this.#bootstrapIds, () => {
+      this.#formatDisk(replica, this.#bootstrapIds, () => {
         isFormatted = true;
       });
       while (!isFormatted) await this.schedule.run(this.schedule.now + 10);
@@ -218,8 +218,8 @@ export class SimCluster implements SimulatedSystem {
 
   #checkInvariants(): void {
     for (const replica of this.#replicas) this.#invariants.check(replica);
-    if (this.#lastReplica === this.#bootstrapIds.length && !this.hasEngine) this.#isolation.check();
-    this.schedule.after(checkEveryMs, () => this.#checkInvariants());
+    if (this.#lastReplicaId === this.#bootstrapIds.length && !this.hasEngine) this.#isolation.check();
+    this.schedule.after(invariantCheckIntervalMs, () => this.#checkInvariants());
   }
 
   start(machine: Machine): void {
@@ -233,7 +233,7 @@ export class SimCluster implements SimulatedSystem {
   kill(machine: Machine): void {
     if (!machine.isRunning) return;
     this.processAt(machine)?.kill();
-    this.#ended(machine, "die");
+    this.#notifyDiskOfEnd(machine, "die");
   }
 
   /** Simulates a power failure: the machine stops at once, unsynced data may be lost, and peers are not notified. */
@@ -241,10 +241,10 @@ export class SimCluster implements SimulatedSystem {
     if (!machine.hasPower) return;
     machine.hasPower = false;
     this.processAt(machine)?.kill();
-    this.#ended(machine, "losePower");
+    this.#notifyDiskOfEnd(machine, "losePower");
   }
 
-  #ended(machine: Machine, how: "die" | "losePower"): void {
+  #notifyDiskOfEnd(machine: Machine, how: "die" | "losePower"): void {
     const replica = this.replicaAt(machine);
     if (replica === undefined) return;
     replica.disk[how]();
@@ -253,9 +253,9 @@ export class SimCluster implements SimulatedSystem {
 
   /** Add a new replica with an empty disk. `ready` is called when it runs and every process knows its address. */
   addReplica(ready: (replica: OrderReplica) => void): void {
-    const self = address("order", ++this.#lastReplica);
+    const self = simulatedAddress("order", ++this.#lastReplicaId);
     const replica = this.#newReplica(self);
-    this.#format(replica, [], () => {
+    this.#formatDisk(replica, [], () => {
       this.#replicas.push(replica);
       this.#addresses = [...this.#addresses, self];
       this.start(replica.machine);
@@ -294,22 +294,26 @@ export class SimCluster implements SimulatedSystem {
     }
   }
 
-  #format({ id, machine, disk }: OrderReplica, bootstrapIds: readonly number[], formatted: () => void): void {
+  #formatDisk(
+    { id, machine, disk }: OrderReplica,
+    bootstrapIds: readonly number[],
+    formatted: () => void,
+  ): void {
     const { schedule } = this;
     if (this.hasEngine && id !== bootstrapIds[0]) {
       schedule.after(0, formatted);
       return;
     }
-    machine.begin();
+    machine.startProcess();
     disk.start();
     schedule.runOn(machine, 0, "input", () => {
       const identity = { cluster: simulatedCluster, replica: id, bootstrapIds };
       const formatting = this.hasEngine
         ? bootstrapLog(openEngine(), simulatedCluster)
-        : formatReplica(disk.directory, identity, this.#log.segmentBytes);
+        : formatReplica(disk.directory, identity, this.#logSettings.segmentBytes);
       formatting.then(
         () => {
-          machine.end();
+          machine.endProcess();
           disk.die();
           schedule.after(0, formatted);
         },
@@ -328,7 +332,10 @@ export class SimCluster implements SimulatedSystem {
     const process = this.#newProcess(self, (host) => {
       const place = { name, id, cluster: simulatedCluster, orders: this.#addresses, directory: `/${name}` };
       const engine = this.hasEngine ? { engine: "etcd://simulated" } : {};
-      return startOrderReplica({ role: "order", ...place, ...this.#log, ...limits, ...engine, market }, host);
+      return startOrderReplica(
+        { role: "order", ...place, ...this.#logSettings, ...limits, ...engine, market },
+        host,
+      );
     });
     return new OrderReplica(self, process);
   }
@@ -338,16 +345,16 @@ export class SimCluster implements SimulatedSystem {
     run: (host: ProcessHost) => ReturnType<typeof startFrontend>,
   ): SimProcess {
     const events: ProcessEvents = {
-      emitted: (process, event) => this.#emitted(process, event),
+      emitted: (process, event) => this.#onProcessEvent(process, event),
       died: (process, error) => {
         this.replicaAt(process.machine)?.disk.die();
-        const hasNoticedLoss = this.#failed !== undefined && error instanceof OperatingFailure;
+        const hasNoticedLoss = this.#failedSinceLogLoss !== undefined && error instanceof OperatingFailure;
         if (hasNoticedLoss) this.schedule.after(0, () => this.start(process.machine));
         else this.#events.died(process, error);
       },
       refused: (process, error) => {
         this.replicaAt(process.machine)?.disk.die();
-        if (this.#failed !== undefined) this.#failed.add(process);
+        if (this.#failedSinceLogLoss !== undefined) this.#failedSinceLogLoss.add(process);
         else this.#events.broken(new Error(`${process.name} cannot be started: ${error.message}`));
       },
       highestPosition: this.#highestPosition,
@@ -355,10 +362,10 @@ export class SimCluster implements SimulatedSystem {
     return new SimProcess(self, this.network, events, run);
   }
 
-  #emitted(process: SimProcess, event: ProcessEvent): void {
+  #onProcessEvent(process: SimProcess, event: ProcessEvent): void {
     const { schedule, coverage } = this;
     schedule.trace(() => `${process.name} ${describeEvent(event)}`);
-    const situation = situationOf(event);
+    const situation = situationForEvent(event);
     if (situation !== undefined) coverage.reached(situation);
     const replica = this.replicaAt(process.machine);
     if (replica !== undefined) {
@@ -366,8 +373,12 @@ export class SimCluster implements SimulatedSystem {
       if (isRecovery && event.what === "log") replica.mustRecover = false;
       if (event.kind === "log-compacted") this.#invariants.checkDisk(replica);
     }
-    if (event.kind === "state-changed" && event.state === "leader" && this.#failed === undefined) {
-      this.#invariants.elected(process, event.term);
+    if (
+      event.kind === "state-changed" &&
+      event.state === "leader" &&
+      this.#failedSinceLogLoss === undefined
+    ) {
+      this.#invariants.checkElection(process, event.term);
       if (this.#replicas.filter(({ leads }) => leads).length > 1)
         coverage.reached("two leaders at once, of different terms");
     }

@@ -12,7 +12,7 @@ import type { MarketFaults } from "./market-faults.ts";
 type FaultKind = keyof typeof commonFaults | keyof MarketFaults["kinds"];
 
 /** The settings for a group of related faults. Where a field is a list, each simulated run picks one of its values. */
-interface Theme {
+interface FaultTheme {
   /** Average interval between faults. */
   readonly everyMs: readonly number[];
   /**
@@ -29,7 +29,7 @@ interface Theme {
   readonly all?: number;
 }
 
-const themes = {
+const faultThemes = {
   /** This theme targets acknowledgements that are sent before their data is durable. */
   durability: {
     everyMs: [800, 2_000],
@@ -56,10 +56,10 @@ const themes = {
   absence: { everyMs: [800, 2_000], leader: [0, 0.4], all: 0.5 },
   /** This theme has long faults, which more frequent faults would end too early. */
   lasting: { everyMs: [5_000, 10_000] },
-} as const satisfies Record<string, Theme>;
+} as const satisfies Record<string, FaultTheme>;
 
 /** The relative weight of each fault in each theme. */
-const weights: Readonly<Record<FaultKind, Partial<Record<keyof typeof themes, number>>>> = {
+const faultWeights: Readonly<Record<FaultKind, Partial<Record<keyof typeof faultThemes, number>>>> = {
   kill: { durability: 1, elections: 1, losses: 1, time: 1, transfers: 1 },
   "kill several": { absence: 1 },
   "kill all": { absence: 1 },
@@ -108,10 +108,10 @@ export interface MarketProfile extends FaultProfile {
   readonly onAnswer: number;
 }
 
-export function drawProfile(cluster: SimCluster, marketFaults: MarketFaults): MarketProfile {
+export function drawFaultProfile(cluster: SimCluster, marketFaults: MarketFaults): MarketProfile {
   const { schedule } = cluster;
   const faults = { ...commonFaults, ...marketFaults.kinds };
-  const kinds = (Object.keys(weights) as FaultKind[]).filter(
+  const kinds = (Object.keys(faultWeights) as FaultKind[]).filter(
     (kind) => cluster.hasEngine || !engineFaults.includes(kind),
   );
   if (!schedule.chance(themeChance)) {
@@ -125,12 +125,14 @@ export function drawProfile(cluster: SimCluster, marketFaults: MarketFaults): Ma
       all: 0.3,
     };
   }
-  const name = schedule.pick(Object.keys(themes) as (keyof typeof themes)[]);
-  const theme: Theme = themes[name];
+  const name = schedule.pick(Object.keys(faultThemes) as (keyof typeof faultThemes)[]);
+  const theme: FaultTheme = faultThemes[name];
   const leaderChance = schedule.pick(theme.leader ?? [0]);
   const { frontend = 0, all = 0.3 } = theme;
   return {
-    faults: kinds.flatMap((kind) => Array.from({ length: weights[kind][name] ?? 0 }, () => faults[kind])),
+    faults: kinds.flatMap((kind) =>
+      Array.from({ length: faultWeights[kind][name] ?? 0 }, () => faults[kind]),
+    ),
     everyMs: schedule.pick(theme.everyMs),
     onEvent: schedule.pick(theme.onEvent ?? [0]),
     onAnswer: schedule.pick(theme.onAnswer ?? [0]),

@@ -12,8 +12,8 @@ import { seededRandom } from "../../../src/lib/random.ts";
 import { IncarnationOutdated } from "../../../src/replication/wal/incarnation.ts";
 import type { Digest } from "../../../src/storage/store/port.ts";
 import { type HistoryHeader, type InitialItem, type Operation, placesOrder } from "../../check/history.ts";
-import { loadParts } from "../../feature-parts.ts";
-import { hangMinority } from "../faults/common-faults.ts";
+import { loadFeatureParts } from "../../feature-parts.ts";
+import { keepHangingMinorityDisks } from "../faults/common-faults.ts";
 import { Nemesis } from "../faults/nemesis.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import type { Coverage } from "../world/coverage.ts";
@@ -22,13 +22,13 @@ import { describeProcesses, type SimProcess } from "../world/process.ts";
 import type { History, HistoryOptions, World } from "../world/world.ts";
 import { Clients } from "./clients.ts";
 import { SimCluster } from "./cluster.ts";
-import { drawProfile, type MarketProfile } from "./fault-profiles.ts";
+import { drawFaultProfile, type MarketProfile } from "./fault-profiles.ts";
 import { loseEngineData } from "./forgetful-engine.ts";
 import { MarketFaults } from "./market-faults.ts";
 import { MembershipChanger } from "./membership-changer.ts";
-import { oneItem } from "./order-requests.ts";
-import { overtakeOrders, overtakesOrders } from "./overtaken-orders.ts";
-import { readItem, readOrder, search } from "./reads.ts";
+import { singleItemOrder } from "./order-requests.ts";
+import { hasOvertakenOrders, overtakeOrders } from "./overtaken-orders.ts";
+import { readItem, readOrder, searchItems } from "./reads.ts";
 import { replicaRows } from "./replica-rows.ts";
 import { Shoppers } from "./shoppers.ts";
 import type { Participant, Simulation } from "./simulated-feature.ts";
@@ -37,7 +37,7 @@ import type { Participant, Simulation } from "./simulated-feature.ts";
  * Each feature's simulation hooks. They are loaded in the order of the feature list, because their order determines the
  * sequence of random draws.
  */
-const simulations = await loadParts<Simulation>(
+const simulations = await loadFeatureParts<Simulation>(
   "simulation.ts",
   features.map(({ name }) => name),
 );
@@ -46,10 +46,10 @@ const simulations = await loadParts<Simulation>(
  * A copy of the production values of the latest rules version. A run may override values in the original object, which
  * all simulated processes share, so each run first restores them from this copy.
  */
-const productionRules = { ...rulesOf(latestRules) };
+const defaultRuleValues = { ...rulesOf(latestRules) };
 
 /** Time limit for recovery after the last fault: covers leases, elections, state copies and their retries. */
-const recoveryMs = 90_000;
+const recoveryTimeoutMs = 90_000;
 const digestRetryMs = 100;
 /** Share of histories in which replicas are added and removed. */
 const membershipChangeShare = 0.3;
@@ -63,8 +63,8 @@ const hungDisksSalt = 0x68_756e67;
  * Among the runs with an external log engine, the share that end with the engine losing data. This choice uses a
  * separate random generator.
  */
-const lossShare = 0.5;
-const lossSalt = 0x6c_6f7373;
+const engineLossShare = 0.5;
+const engineLossSalt = 0x6c_6f7373;
 /**
  * The time within which an order must be answered while only a minority of the disks hang. It allows for the worst
  * case: a leader whose disk hangs transfers leadership after three seconds if the other disks also hung recently. It
@@ -79,12 +79,12 @@ const startedAfterMs = 3_000;
  * In runs with the scenario of overtaken-orders.ts, the share of the fault phase that passes before the other faults
  * begin.
  */
-const calmShare = 0.3;
+const faultFreeStartShare = 0.3;
 /**
  * Only one history in this many also goes through the linearizability search, because that check doubles the cost of a
  * run.
  */
-const searchedEvery = 5;
+const linearizabilitySearchEvery = 5;
 
 export class MarketHistory implements History {
   readonly clients: Clients;
@@ -109,20 +109,20 @@ export class MarketHistory implements History {
     const otherItems = simulations.flatMap((simulation) => simulation.items?.(seed) ?? []);
     const locations = simulations.flatMap((simulation) => simulation.locations?.(seed) ?? []);
     const frontendSettings = Object.assign({}, ...simulations.map((each) => each.frontendSettings?.(seed)));
-    Object.assign(rulesOf(latestRules), productionRules, ...simulations.map((each) => each.rules?.(seed)));
+    Object.assign(rulesOf(latestRules), defaultRuleValues, ...simulations.map((each) => each.rules?.(seed)));
     const kind = { hasEngine: options.hasEngine === true, otherItems, locations, frontendSettings };
     this.#cluster = new SimCluster(world.network, coverage, kind, {
       broken: (error) => this.#schedule.fail(error),
       rowProblem: (rows) => this.#participants.map((each) => each.problem?.(rows)).find(Boolean),
-      died: (process, error) => this.#died(process, error),
-      emitted: ({ machine }) => this.#nemesis.strike(this.#profile.onEvent, () => machine),
+      died: (process, error) => this.#onProcessDied(process, error),
+      emitted: ({ machine }) => this.#nemesis.maybeInjectSoon(this.#profile.onEvent, () => machine),
     });
     this.#membershipChanger = new MembershipChanger(this.#cluster, () => this.#faults.allHealthy);
     this.#faults = new MarketFaults(this.#cluster, () => this.#membershipChanger.isChanging);
-    this.#profile = drawProfile(this.#cluster, this.#faults);
+    this.#profile = drawFaultProfile(this.#cluster, this.#faults);
     this.#nemesis = new Nemesis(this.#cluster, this.#profile);
     this.clients = new Clients(this.#cluster, {
-      answered: (operation) => this.#answered(operation),
+      answered: (operation) => this.#onAnswer(operation),
       sent: (port, orders) => this.#faults.onSent(world.network.machineAt(port), orders),
     });
     const scene = { seed, faults, cluster: this.#cluster, clients: this.clients, nemesis: this.#nemesis };
@@ -135,9 +135,9 @@ export class MarketHistory implements History {
     );
   }
 
-  #answered(operation: Operation): void {
+  #onAnswer(operation: Operation): void {
     this.#faults.onAnswer();
-    this.#nemesis.strike(this.#profile.onAnswer);
+    this.#nemesis.maybeInjectSoon(this.#profile.onAnswer);
     for (const participant of this.#participants) participant.answered?.(operation);
     const { number } = operation;
     if (!placesOrder(operation) || number === undefined) return;
@@ -151,11 +151,11 @@ export class MarketHistory implements History {
     await this.#cluster.begin();
     this.#shoppers.start(Math.max(...this.#participants.map(({ slowsShoppers = 1 }) => slowsShoppers)));
     for (const participant of this.#participants) participant.start?.();
-    if (faults && overtakesOrders(seed)) {
+    if (faults && hasOvertakenOrders(seed)) {
       overtakeOrders(this.#cluster, this.clients, this.#shoppers, () => schedule.now >= ms);
       // Delay the other faults. Most of them end the front-ends' cache leases, and this scenario needs a front-end that
       // holds a lease.
-      await schedule.run(schedule.now + ms * calmShare);
+      await schedule.run(schedule.now + ms * faultFreeStartShare);
     }
     if (faults) {
       await schedule.run(schedule.now + 2_000 * schedule.random());
@@ -164,8 +164,8 @@ export class MarketHistory implements History {
       // the deadline even without a fault.
       if (isDrawn && !this.#cluster.hasSmallEntries) {
         const isOver = (): boolean => schedule.now >= ms;
-        hangMinority(this.#cluster, isOver);
-        schedule.after(startedAfterMs, () => this.#orderInTime(isOver));
+        keepHangingMinorityDisks(this.#cluster, isOver);
+        schedule.after(startedAfterMs, () => this.#keepOrderingWithDeadline(isOver));
       } else {
         this.#nemesis.start();
         // Membership changes apply only to the built-in Raft. With an external log engine, the replicas do not vote.
@@ -178,20 +178,20 @@ export class MarketHistory implements History {
     schedule.trace(() => "== end of the fault phase");
     this.#nemesis.end();
     this.#membershipChanger.stop();
-    await this.#recover();
-    this.#judge();
-    if (faults && this.#cluster.hasEngine && seededRandom(seed ^ lossSalt)() < lossShare) {
+    await this.#awaitRecovery();
+    this.#checkHistory();
+    if (faults && this.#cluster.hasEngine && seededRandom(seed ^ engineLossSalt)() < engineLossShare) {
       await loseEngineData({
         cluster: this.#cluster,
         clients: this.clients,
-        until: (what, condition) => this.#until(what, condition),
-        agree: () => this.#agree(),
+        until: (what, condition) => this.#waitUntil(what, condition),
+        agree: () => this.#replicasAgree(),
       });
     }
   }
 
   /** Keeps placing orders until `isOver()`, and fails the run if one is not answered within `answeredWithinMs`. */
-  #orderInTime(isOver: () => boolean): void {
+  #keepOrderingWithDeadline(isOver: () => boolean): void {
     const schedule = this.#schedule;
     schedule.after(orderEveryMs, () => {
       if (isOver()) return;
@@ -202,14 +202,14 @@ export class MarketHistory implements History {
             new Error(`an order waits for ${answeredWithinMs} ms, although a majority of the disks work`),
           );
       });
-      this.#orderInTime(isOver);
+      this.#keepOrderingWithDeadline(isOver);
     });
   }
 
   #placeOrder(port: number): { readonly isAnswered: boolean } {
     const placed = { isAnswered: false };
     const { name } = this.#schedule.pick(this.#cluster.definition.items);
-    void this.#shoppers.place(port, oneItem(name, "sell", 1)).then((answer) => {
+    void this.#shoppers.placeOrder(port, singleItemOrder(name, "sell", 1)).then((answer) => {
       placed.isAnswered = answer !== undefined;
     });
     return placed;
@@ -219,7 +219,7 @@ export class MarketHistory implements History {
    * Handles a process that ended with an error. That is allowed only after an injected disk fault, or if the replica's
    * incarnation number was outdated; the process is then restarted. Any other error fails the run.
    */
-  #died({ machine, name }: SimProcess, error: unknown): void {
+  #onProcessDied({ machine, name }: SimProcess, error: unknown): void {
     const replica = this.#cluster.replicaAt(machine);
     // A disk error is an `OperatingFailure` from the log, or a system error with a `code`. It is tolerated only if a
     // disk fault was injected.
@@ -236,39 +236,44 @@ export class MarketHistory implements History {
     this.#nemesis.restartAfter(machine, this.#schedule.random() * 500);
   }
 
-  async #recover(): Promise<void> {
+  async #awaitRecovery(): Promise<void> {
     const { frontendPorts } = this.#cluster;
     // With small log entries, the market may commit commands more slowly than the clients send and retry them. The
     // backlog then clears only once the clients stop.
     if (this.#cluster.hasSmallEntries) await this.#stopClients();
     // Orders must work again at every front-end.
     const placed = frontendPorts.map((port) => this.#placeOrder(port));
-    await this.#until("the membership change completes", () => !this.#membershipChanger.isChanging);
+    await this.#waitUntil("the membership change completes", () => !this.#membershipChanger.isChanging);
     const isAnswered = () => placed.every((order) => order.isAnswered);
-    await this.#until("orders are answered at every front-end", isAnswered);
+    await this.#waitUntil("orders are answered at every front-end", isAnswered);
     await this.#stopClients();
     const unfinished = (): string =>
       this.#participants.flatMap((each) => each.unfinished?.() ?? []).join("\n");
-    await this.#world.until("all clients finish", recoveryMs, () => unfinished() === "", unfinished);
-    await this.#until("all replicas reach the same state", () => this.#agree());
-    await this.#compareStates();
+    await this.#world.runUntil(
+      "all clients finish",
+      recoveryTimeoutMs,
+      () => unfinished() === "",
+      unfinished,
+    );
+    await this.#waitUntil("all replicas reach the same state", () => this.#replicasAgree());
+    await this.#verifyStoredStates();
     await this.#readEverything();
   }
 
   #stopClients(): Promise<void> {
     this.clients.isStopped = true;
-    return this.#until("no order is in flight", () => this.clients.isIdle);
+    return this.#waitUntil("no order is in flight", () => this.clients.isIdle);
   }
 
-  #until(what: string, condition: () => boolean): Promise<void> {
+  #waitUntil(what: string, condition: () => boolean): Promise<void> {
     const status = () => describeProcesses(this.#cluster.processes);
-    return this.#world.until(what, recoveryMs, condition, status);
+    return this.#world.runUntil(what, recoveryTimeoutMs, condition, status);
   }
 
   /**
    * Whether all replicas report the same position, state hash and leader, and every catalog has reached that position.
    */
-  #agree(): boolean {
+  #replicasAgree(): boolean {
     const { replicas, catalogs } = this.#cluster;
     const states = replicas.map(({ process }) => process.running?.status());
     const [first] = states;
@@ -289,7 +294,7 @@ export class MarketHistory implements History {
    * Makes each replica recompute its state hash and sums from its stored rows, and asserts that they match. Also runs
    * the features' final invariants.
    */
-  async #compareStates(): Promise<void> {
+  async #verifyStoredStates(): Promise<void> {
     const digests = new Map<string, Digest & { readonly computed: unknown }>();
     // The list is copied, because a replica may still be joining.
     const replicas = [...this.#cluster.replicas];
@@ -306,7 +311,7 @@ export class MarketHistory implements History {
       });
     };
     for (const { process } of replicas) ask(process, 0);
-    await this.#until("all recompute their states", () => digests.size === replicas.length);
+    await this.#waitUntil("all recompute their states", () => digests.size === replicas.length);
     for (const { process, disk } of replicas) {
       const rows = replicaRows(disk.store.rows);
       const problem = this.#participants.map((each) => each.finalProblem?.(rows)).find(Boolean);
@@ -339,25 +344,25 @@ export class MarketHistory implements History {
     for (const port of frontendPorts) {
       for (const { name } of clients.items.all) void read(() => readItem(clients, client, port, name));
       const { name } = this.#schedule.pick(definition.items);
-      void read(() => search(clients, client, port, name));
+      void read(() => searchItems(clients, client, port, name));
     }
     // Unacknowledged orders may follow the last known one: continue until an order does not exist.
     const readOrders = (number: number): void => {
-      const isAcknowledged = number < clients.nextNumber;
+      const isAcknowledged = number < clients.nextOrderNumber;
       const port = this.#schedule.pick(frontendPorts);
       void read(
         () => readOrder(clients, client, port, number),
         (exists) => {
           assert(exists || !isAcknowledged, () => `order ${number} was acknowledged, but does not exist`);
-          if (exists && number + 1 > clients.nextNumber) readOrders(number + 1);
+          if (exists && number + 1 > clients.nextOrderNumber) readOrders(number + 1);
         },
       );
     };
-    for (let number = 0; number <= clients.nextNumber; number++) readOrders(number);
-    await this.#until("every item and order is read", () => open === 0);
+    for (let number = 0; number <= clients.nextOrderNumber; number++) readOrders(number);
+    await this.#waitUntil("every item and order is read", () => open === 0);
   }
 
-  #judge(): void {
+  #checkHistory(): void {
     const { maxQuantity, maxPerOrder, items } = this.#cluster.wholeDefinition;
     const ofFeatures: Partial<HistoryHeader> = Object.assign(
       {},
@@ -368,7 +373,7 @@ export class MarketHistory implements History {
     const initial = separate.map(({ name, quantity, priceMinor }): InitialItem => {
       return { item: name, quantity, volume: 0, priceMinor };
     });
-    for (const item of this.clients.added) initial.push({ item, quantity: 0, volume: 0 });
+    for (const item of this.clients.addedItemNames) initial.push({ item, quantity: 0, volume: 0 });
     const rules = {
       ...(maxQuantity !== undefined && { maxQuantity }),
       ...(maxPerOrder !== undefined && { maxPerOrder }),
@@ -377,7 +382,7 @@ export class MarketHistory implements History {
       header: { complete: true, initial, rules, ...ofFeatures },
       operations: this.clients.history,
     };
-    const isSearched = this.#options.seed % searchedEvery === 0;
+    const isSearched = this.#options.seed % linearizabilitySearchEvery === 0;
     const wrong = judgeByPosition(history) ?? (isSearched ? judgeBySearch(history) : undefined);
     if (wrong !== undefined) throw new Error(wrong);
   }

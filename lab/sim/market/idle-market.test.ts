@@ -14,9 +14,9 @@ const { HttpClient } = await import("../world/http-client.ts");
 const { runHistory } = await import("../world/world.ts");
 const { SimCluster } = await import("./cluster.ts");
 
-const faults = ["killed", "hung", "cut off"] as const;
+const leaderFaults = ["killed", "hung", "cut off"] as const;
 
-const lamp = { name: "Lamp", quantity: 1 };
+const lampOrder = { name: "Lamp", quantity: 1 };
 
 async function startMarket(world: World, frontendSettings: object) {
   const { schedule, network } = world;
@@ -66,13 +66,18 @@ function withMarket(
  * Leaves a market idle for `idleMs`, makes its leader fail, and places an order `delayMs` later. Returns the order's
  * latency, and the number of simulator events in the last idle second.
  */
-async function failover(seed: number, fault: (typeof faults)[number], idleMs: number, delayMs = 0) {
+async function measureFailover(
+  seed: number,
+  fault: (typeof leaderFaults)[number],
+  idleMs: number,
+  delayMs = 0,
+) {
   const result = { orderMs: 0, stepsBefore: 0 };
   await withMarket(seed, { cache: 64 }, async ({ schedule, network, cluster, wait, send }) => {
     const leader = () => cluster.replicas.find(({ leads }) => leads) ?? assert.fail("no leader");
     const { quantity } = (await send("GET", "/stocks/Lamp")).data;
-    await send("POST", "/orders", lamp);
-    await send("POST", "/holds", { ...lamp, expiresIn: idleMs / 1_000 + 3 });
+    await send("POST", "/orders", lampOrder);
+    await send("POST", "/holds", { ...lampOrder, expiresIn: idleMs / 1_000 + 3 });
     const term = leader().process.running?.status().term;
     await wait(idleMs + 1_000 * schedule.random());
     const { steps } = schedule;
@@ -84,7 +89,7 @@ async function failover(seed: number, fault: (typeof faults)[number], idleMs: nu
     else if (fault === "hung") machine.pause();
     else network.partition([machine], cluster.machines);
     await wait(delayMs);
-    const order = await send("POST", "/orders", lamp);
+    const order = await send("POST", "/orders", lampOrder);
     assert.equal(order.data.number, 1);
     result.orderMs = order.ms;
     await wait(7_000);
@@ -95,10 +100,13 @@ async function failover(seed: number, fault: (typeof faults)[number], idleMs: nu
 
 const seeds = Array.from({ length: byDepth(1, 1, 30) }, (_, i) => i + 1);
 
-for (const fault of faults)
+for (const fault of leaderFaults)
   test(`a leader that is ${fault} in an idle market is replaced as fast as in a busy one`, async (t) => {
     for (const seed of seeds) {
-      const [awake, idle] = [await failover(seed, fault, 0), await failover(seed, fault, 33_000)];
+      const [awake, idle] = [
+        await measureFailover(seed, fault, 0),
+        await measureFailover(seed, fault, 33_000),
+      ];
       const figures = `seed ${seed}: ${JSON.stringify({ awake, idle })}`;
       t.diagnostic(figures);
       assert.ok(idle.stepsBefore < awake.stepsBefore / 2, figures);
@@ -110,7 +118,7 @@ for (const fault of faults)
 
 test("a leader that hangs in an idle market is replaced without any request", async () => {
   for (const seed of seeds)
-    assert.ok((await failover(seed, "hung", 33_000, 2_500)).orderMs < 250, `seed ${seed}`);
+    assert.ok((await measureFailover(seed, "hung", 33_000, 2_500)).orderMs < 250, `seed ${seed}`);
 });
 
 test("after a market was idle, its first read of an item or list is a cache miss, and the following reads are hits", async () => {
@@ -138,7 +146,7 @@ test("a read that directly follows an order does not wait for the leader's next 
         const times = [];
         for (let i = 0; i < 9; i++) {
           await wait(100 + 50 * schedule.random());
-          await send("POST", "/orders", { ...lamp, type: i % 2 === 0 ? "buy" : "sell" });
+          await send("POST", "/orders", { ...lampOrder, type: i % 2 === 0 ? "buy" : "sell" });
           times.push((await send("GET", url)).ms);
         }
         // The median is not affected by a follower's occasional stall.
@@ -150,9 +158,9 @@ test("a read that directly follows an order does not wait for the leader's next 
 test("a front-end without a cache answers a read of an item or an order with one round trip to the other processes", async () => {
   for (const seed of seeds)
     await withMarket(seed, { cache: 0 }, async ({ network, cluster, wait, send }) => {
-      await send("POST", "/orders", lamp);
+      await send("POST", "/orders", lampOrder);
       await send("GET", "/stocks/Lamp");
-      for (const { machine } of cluster.frontends) network.slow(machine, 10);
+      for (const { machine } of cluster.frontends) network.slowDownMachine(machine, 10);
       await wait(500);
       const { ms: clientMs } = await send("GET", "/healthz");
       for (const url of ["/stocks/Lamp", "/stocks/Lamp", "/orders/0"]) {

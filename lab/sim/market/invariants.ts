@@ -9,43 +9,43 @@ import type { SimProcess } from "../world/process.ts";
 import type { OrderReplica } from "./order-replica.ts";
 import { type ReplicaRows, replicaRows } from "./replica-rows.ts";
 
-interface Progress {
+interface ReplicaProgress {
   readonly generation: number;
   readonly commitIndex: number;
   readonly position: number;
 }
 
 export class Invariants {
-  readonly #broken: (error: Error) => void;
+  readonly #reportViolation: (error: Error) => void;
   readonly #rowProblem: (rows: ReplicaRows) => string | undefined;
   /** The leader of each term, as reported by itself. */
-  readonly #leaders = new Map<number, string>();
+  readonly #leadersByTerm = new Map<number, string>();
   /** The state's hash at each position, and the first replica that reported it. */
-  readonly #hashes = new Map<number, { readonly hash: string; readonly by: string }>();
-  readonly #progress = new Map<SimProcess, Progress>();
+  readonly #hashesByPosition = new Map<number, { readonly hash: string; readonly by: string }>();
+  readonly #progress = new Map<SimProcess, ReplicaProgress>();
   /**
    * Which run of a replica's process used each incarnation number. The key is the replica's name and the number, joined
    * by a space.
    */
-  readonly #generations = new Map<string, number>();
+  readonly #generationsByIncarnation = new Map<string, number>();
 
   constructor(broken: (error: Error) => void, rowProblem: (rows: ReplicaRows) => string | undefined) {
-    this.#broken = broken;
+    this.#reportViolation = broken;
     this.#rowProblem = rowProblem;
   }
 
-  #check(holds: boolean, message: () => string): void {
-    if (!holds) this.#broken(new Error(message()));
+  #require(holds: boolean, message: () => string): void {
+    if (!holds) this.#reportViolation(new Error(message()));
   }
 
   /**
    * Records a new leader, and checks that no other replica has led the same term (election safety; Raft paper, figure
    * 3).
    */
-  elected({ name }: SimProcess, term: number): void {
-    const other = this.#leaders.get(term) ?? name;
-    this.#check(other === name, () => `two leaders in term ${term}: ${other} and ${name}`);
-    this.#leaders.set(term, name);
+  checkElection({ name }: SimProcess, term: number): void {
+    const other = this.#leadersByTerm.get(term) ?? name;
+    this.#require(other === name, () => `two leaders in term ${term}: ${other} and ${name}`);
+    this.#leadersByTerm.set(term, name);
   }
 
   check(replica: OrderReplica): void {
@@ -53,12 +53,15 @@ export class Invariants {
     const { name, running } = process;
     // Guarantee P7: a replica whose disk is damaged must report that before it starts to serve.
     const isSilent = mustRecover && running !== undefined;
-    this.#check(!isSilent, () => `${name}'s log was damaged before its end, but it started without a report`);
+    this.#require(
+      !isSilent,
+      () => `${name}'s log was damaged before its end, but it started without a report`,
+    );
     // Guarantee P3: nothing is oversold. Whether the trades add up to the stock is checked at the end of the run.
     for (const { name: item, quantity } of disk.store.rows.rowsOf(itemsTable).values())
-      this.#check(quantity >= 0, () => `${item} is oversold: ${name} has ${quantity} of it`);
+      this.#require(quantity >= 0, () => `${item} is oversold: ${name} has ${quantity} of it`);
     const problem = disk.store.rows.copying ? undefined : this.#rowProblem(replicaRows(disk.store.rows));
-    this.#check(problem === undefined, () => `${name}: ${problem}`);
+    this.#require(problem === undefined, () => `${name}: ${problem}`);
     this.#checkStatus(process);
     this.checkDisk(replica);
   }
@@ -73,13 +76,13 @@ export class Invariants {
     this.#progress.set(process, { generation, commitIndex, position });
     if (before?.generation === generation) {
       const was = `commit ${before.commitIndex}, position ${before.position}`;
-      this.#check(
+      this.#require(
         commitIndex >= before.commitIndex && position >= before.position,
         () => `${process.name} went back from ${was} to ${commitIndex}, ${position}`,
       );
     }
-    for (const { position: at, hash } of hashes) this.#compare(process, at, hash);
-    if (stateHash !== undefined) this.#compare(process, position, stateHash);
+    for (const { position: at, hash } of hashes) this.#checkSameHash(process, at, hash);
+    if (stateHash !== undefined) this.#checkSameHash(process, position, stateHash);
   }
 
   /**
@@ -91,7 +94,7 @@ export class Invariants {
     const { flushed, copying } = rows;
     if (damage !== undefined || refilling !== undefined || copying || flushed === 0) return;
     const base = disk.logBase;
-    this.#check(
+    this.#require(
       base <= flushed,
       () => `${name}'s log begins after index ${base}, but its store only reaches index ${flushed}`,
     );
@@ -103,15 +106,15 @@ export class Invariants {
    */
   #checkIncarnation(name: string, incarnation: number, generation: number): void {
     const own = `${name} ${incarnation}`;
-    const known = this.#generations.get(own) ?? generation;
-    this.#check(known === generation, () => `two processes of ${name} have the incarnation ${incarnation}`);
-    this.#generations.set(own, known);
+    const known = this.#generationsByIncarnation.get(own) ?? generation;
+    this.#require(known === generation, () => `two processes of ${name} have the incarnation ${incarnation}`);
+    this.#generationsByIncarnation.set(own, known);
   }
 
-  #compare({ name }: SimProcess, position: number, hash: string): void {
-    const known = this.#hashes.get(position) ?? { hash, by: name };
-    this.#hashes.set(position, known);
-    this.#check(
+  #checkSameHash({ name }: SimProcess, position: number, hash: string): void {
+    const known = this.#hashesByPosition.get(position) ?? { hash, by: name };
+    this.#hashesByPosition.set(position, known);
+    this.#require(
       known.hash === hash,
       () => `at position ${position} ${known.by} has state ${known.hash}, ${name} has ${hash}`,
     );

@@ -29,9 +29,9 @@ const failingCalls = [
 ] as const satisfies readonly Operation[];
 
 /** Destroys data on the disk of a replica whose process is down. */
-type Damage = (replica: OrderReplica, cluster: SimCluster) => void;
+type DiskDamage = (replica: OrderReplica, cluster: SimCluster) => void;
 
-const damage = {
+const diskDamages = {
   flipBit: (replica, { schedule, coverage }) => {
     const place = replica.disk.flipBit(schedule.chance(0.4) ? "last-record" : "middle");
     if (place === undefined) return;
@@ -56,7 +56,7 @@ const damage = {
     // the number may be outdated.
     if (schedule.chance(0.5)) replica.machine.shiftWallClock(-schedule.random() * 1e6);
   },
-} satisfies Record<string, Damage>;
+} satisfies Record<string, DiskDamage>;
 
 const machineOf = ({ machine }: { readonly machine: Machine }): Machine => machine;
 
@@ -79,34 +79,34 @@ interface SendTrigger {
 export class MarketFaults {
   readonly #cluster: SimCluster;
   /** Whether a membership change is in progress. */
-  readonly #isChanging: () => boolean;
+  readonly #isMembershipChanging: () => boolean;
   /** Replicas that may lack acknowledged data. */
-  readonly #damaged = new Set<OrderReplica>();
-  readonly #whenAnswered: (() => void)[] = [];
-  #whenSent: SendTrigger | undefined;
+  readonly #damagedReplicas = new Set<OrderReplica>();
+  readonly #actionsOnNextAnswer: (() => void)[] = [];
+  #sendTrigger: SendTrigger | undefined;
 
   constructor(cluster: SimCluster, isChanging: () => boolean) {
     this.#cluster = cluster;
-    this.#isChanging = isChanging;
+    this.#isMembershipChanging = isChanging;
   }
 
   /** Whether every replica is intact, which means that all injected data losses have been repaired. */
   get allHealthy(): boolean {
-    return this.#damaged.size === 0;
+    return this.#damagedReplicas.size === 0;
   }
 
   /** Called when a client was told the result of its order. */
   onAnswer(): void {
-    for (const act of this.#whenAnswered.splice(0)) act();
+    for (const act of this.#actionsOnNextAnswer.splice(0)) act();
   }
 
   /** Called when a client sends `orders` orders in one request to this front-end. */
   onSent(frontend: Machine, orders: number): void {
-    const waiting = this.#whenSent;
+    const waiting = this.#sendTrigger;
     if (waiting === undefined || orders < waiting.orders) return;
     const leader = this.#cluster.replicas.find(({ leads }) => leads)?.machine;
     if (leader === undefined) return;
-    this.#whenSent = undefined;
+    this.#sendTrigger = undefined;
     waiting.act(frontend, leader);
   }
 
@@ -136,7 +136,7 @@ export class MarketFaults {
           this.#stopGracefully(nemesis, leader);
           nemesis.later(600 + schedule.random() * 600, () => network.heal());
         });
-      this.#whenSent = { orders: 1, act };
+      this.#sendTrigger = { orders: 1, act };
     },
 
     /**
@@ -159,12 +159,12 @@ export class MarketFaults {
       const { machine } = schedule.pick(frontends);
       // Slow the front-end's link, so that its last lease renewal arrives late.
       coverage.reached("a machine that was slow to reach was cut off");
-      network.slow(machine, 30 + schedule.random() * 170);
+      network.slowDownMachine(machine, 30 + schedule.random() * 170);
       // Isolate the front-end when the next order is sent. That order must then wait for the front-end's lease to
       // expire.
       const act = (): void => nemesis.later(0, () => commonFaults.isolate(nemesis, machine));
       nemesis.later(schedule.random() * 600, () => {
-        this.#whenSent = { orders: 1, act };
+        this.#sendTrigger = { orders: 1, act };
       });
     },
 
@@ -186,7 +186,7 @@ export class MarketFaults {
       const { coverage, replicas } = this.#cluster;
       const losePower = (): void => {
         const failing = replicas.filter(({ disk }) => disk.willFail);
-        if (failing.length * 2 > replicas.length) this.#whenAnswered.push(losePower);
+        if (failing.length * 2 > replicas.length) this.#actionsOnNextAnswer.push(losePower);
         else nemesis.later(0, () => this.#loseAllPower(nemesis));
       };
       const fail = (): void => {
@@ -195,9 +195,9 @@ export class MarketFaults {
           replica.diskFailed = true;
           replica.disk.failNext("fdatasync");
         }
-        this.#whenAnswered.push(losePower);
+        this.#actionsOnNextAnswer.push(losePower);
       };
-      this.#whenSent = { orders: 1, act: () => nemesis.later(0, fail) };
+      this.#sendTrigger = { orders: 1, act: () => nemesis.later(0, fail) };
     },
 
     "fill disk": (_, machine) => {
@@ -213,11 +213,11 @@ export class MarketFaults {
       });
     },
 
-    "flip bit": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.flipBit),
-    "cut log": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.cutLog),
-    "lose log": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.loseLog),
-    "damage database": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.damageDatabase),
-    "empty disk": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.emptyDisk),
+    "flip bit": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.flipBit),
+    "cut log": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.cutLog),
+    "lose log": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.loseLog),
+    "damage database": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.damageDatabase),
+    "empty disk": (nemesis, machine) => this.#damageLater(nemesis, machine, diskDamages.emptyDisk),
 
     "jump clock": (_, machine) => {
       const { schedule, coverage } = this.#cluster;
@@ -245,14 +245,14 @@ export class MarketFaults {
       if (faulty !== undefined && schedule.chance(0.5)) faulty.disk.times.slowness = 20;
       const strike = (): void => {
         const soon = (act: () => void): void => nemesis.later(schedule.random() * togetherMs, act);
-        if (faulty !== undefined) soon(() => nemesis.inject(this.#drawLoss(), faulty.machine));
+        if (faulty !== undefined) soon(() => nemesis.inject(this.#drawDataLossFault(), faulty.machine));
         for (const { machine } of holding) soon(() => nemesis.kill(machine, awayMs));
         soon(() => network.heal());
         nemesis.later(togetherMs, () => faulty?.disk.recover());
       };
       nemesis.later(schedule.random() * schedule.pick([100, 600, 2_500]), () => {
         if (schedule.chance(0.5)) strike();
-        else this.#whenAnswered.push(strike);
+        else this.#actionsOnNextAnswer.push(strike);
       });
     },
 
@@ -287,7 +287,7 @@ export class MarketFaults {
           nemesis.kill(frontend);
           nemesis.kill(leader);
         });
-      this.#whenSent = { orders: largeBatchOrders, act };
+      this.#sendTrigger = { orders: largeBatchOrders, act };
     },
 
     /**
@@ -308,7 +308,7 @@ export class MarketFaults {
         }
         nemesis.later(orderTimes.deadlineMs + schedule.random() * 4_000, () => network.heal());
       };
-      this.#whenSent = { orders: 1, act };
+      this.#sendTrigger = { orders: 1, act };
     },
 
     /**
@@ -326,7 +326,7 @@ export class MarketFaults {
       nemesis.later(2_000 + schedule.random() * 6_000, () => {
         network.heal();
         network.partition([behind.machine, needy.machine], all);
-        if (this.#damage(nemesis, needy, damage.damageDatabase, schedule.random() * 300))
+        if (this.#damageDisk(nemesis, needy, diskDamages.damageDatabase, schedule.random() * 300))
           coverage.reached("a database was lost while another replica was behind");
         nemesis.later(1_000 + schedule.random() * 4_000, () => network.heal());
       });
@@ -337,12 +337,12 @@ export class MarketFaults {
    * Draws a fault after which a replica may lack data that it has acknowledged: a power failure, disk damage or a kill.
    * After disk damage, the replica restarts before the others can help it to recover.
    */
-  #drawLoss(): Fault {
+  #drawDataLossFault(): Fault {
     const { schedule } = this.#cluster;
-    const { flipBit, cutLog, loseLog, emptyDisk } = damage;
+    const { flipBit, cutLog, loseLog, emptyDisk } = diskDamages;
     const act = schedule.pick([flipBit, cutLog, cutLog, loseLog, emptyDisk]);
     const forget: Fault = (nemesis, machine) => {
-      this.#damage(nemesis, this.#replicaAt(machine), act, schedule.random() * 200);
+      this.#damageDisk(nemesis, this.#replicaAt(machine), act, schedule.random() * 200);
     };
     const power = this.kinds["lose power"];
     return schedule.pick([power, power, forget, forget, forget, commonFaults.kill]);
@@ -371,7 +371,7 @@ export class MarketFaults {
     if (!machine.hasPower) return;
     this.#cluster.coverage.reached("a machine lost its power");
     this.#cluster.losePower(machine);
-    nemesis.restartAfter(machine, 20 + nemesis.durationMs(300, 3_000, 20_000));
+    nemesis.restartAfter(machine, 20 + nemesis.drawDurationMs(300, 3_000, 20_000));
   }
 
   #loseAllPower(nemesis: Nemesis): void {
@@ -382,18 +382,18 @@ export class MarketFaults {
    * Damages a replica's disk. Sometimes it first blocks the replica's database writes for a while, so that entries lost
    * from the log are not in the database either.
    */
-  #damageLater(nemesis: Nemesis, machine: Machine, act: Damage): void {
+  #damageLater(nemesis: Nemesis, machine: Machine, act: DiskDamage): void {
     const { schedule } = this.#cluster;
     const replica = this.#replicaAt(machine);
     const { store } = replica.disk;
     if (!schedule.chance(0.3)) {
-      this.#damage(nemesis, replica, act);
+      this.#damageDisk(nemesis, replica, act);
       return;
     }
     store.full = true;
     schedule.after(schedule.random() * 1_000, () => {
       store.full = false;
-      if (!nemesis.isOver) this.#damage(nemesis, replica, act);
+      if (!nemesis.isOver) this.#damageDisk(nemesis, replica, act);
     });
   }
 
@@ -401,18 +401,19 @@ export class MarketFaults {
    * Stops the replica, damages its disk with `act`, and restarts it after `downMs`. Returns false, and does nothing, if
    * a majority might then lack acknowledged data.
    */
-  #damage(
+  #damageDisk(
     nemesis: Nemesis,
     replica: OrderReplica,
-    act: Damage,
-    downMs = nemesis.durationMs(100, 2_000, 15_000),
+    act: DiskDamage,
+    downMs = nemesis.drawDurationMs(100, 2_000, 15_000),
   ): boolean {
     const { schedule, replicas } = this.#cluster;
-    const lacking = new Set([...this.#damaged, replica]).size;
+    const lacking = new Set([...this.#damagedReplicas, replica]).size;
     // Skip a replica that was removed since it was chosen. Also cause no damage during a membership change, because the
     // majority may soon need one more replica.
-    if (!replicas.includes(replica) || this.#isChanging() || lacking * 2 >= replicas.length) return false;
-    this.#damaged.add(replica);
+    if (!replicas.includes(replica) || this.#isMembershipChanging() || lacking * 2 >= replicas.length)
+      return false;
+    this.#damagedReplicas.add(replica);
     this.#awaitRepair(replica, 0);
     // Stop the process first, because a replica detects damage only when it starts.
     if (schedule.chance(0.5)) this.#cluster.losePower(replica.machine);
@@ -430,7 +431,7 @@ export class MarketFaults {
     this.#cluster.schedule.after(repairPollMs, () => {
       const status = replica.process.running?.status();
       const isWhole = status !== undefined && status.state !== "recovering" && status.inDoubt !== true;
-      if (wholeMs >= repairedAfterMs && isWhole) this.#damaged.delete(replica);
+      if (wholeMs >= repairedAfterMs && isWhole) this.#damagedReplicas.delete(replica);
       else this.#awaitRepair(replica, isWhole ? wholeMs + repairPollMs : 0);
     });
   }

@@ -13,7 +13,7 @@ const pollMs = 100;
 const replicasMax = 6;
 const replicasMin = 3;
 
-interface PendingChange {
+interface PendingMembershipChange {
   readonly kind: "add" | "remove";
   readonly replica: OrderReplica;
 }
@@ -22,7 +22,7 @@ export class MembershipChanger {
   readonly #cluster: SimCluster;
   readonly #allHealthy: () => boolean;
   readonly #everyMs: number;
-  #change: PendingChange | undefined;
+  #pendingChange: PendingMembershipChange | undefined;
   #stopped = false;
 
   /**
@@ -37,13 +37,13 @@ export class MembershipChanger {
 
   /** Whether a membership change is in progress; it may take effect at any time. */
   get isChanging(): boolean {
-    return this.#change !== undefined;
+    return this.#pendingChange !== undefined;
   }
 
   /** Schedules the next membership change after a random delay. */
   start(): void {
     const { schedule } = this.#cluster;
-    schedule.after(schedule.random() * this.#everyMs, () => this.#begin());
+    schedule.after(schedule.random() * this.#everyMs, () => this.#beginChange());
   }
 
   /** Starts no further membership changes. One that is in progress still completes. */
@@ -51,41 +51,41 @@ export class MembershipChanger {
     this.#stopped = true;
   }
 
-  #begin(): void {
+  #beginChange(): void {
     if (this.#stopped) return;
     const { schedule, replicas } = this.#cluster;
     if (!this.#allHealthy()) {
-      schedule.after(pollMs, () => this.#begin());
+      schedule.after(pollMs, () => this.#beginChange());
       return;
     }
     const count = replicas.length;
     const grows = count < replicasMax && (count <= replicasMin || schedule.chance(0.5));
-    if (grows) this.#cluster.addReplica((replica) => this.#ask({ kind: "add", replica }));
-    else this.#ask({ kind: "remove", replica: schedule.pick(replicas) });
+    if (grows) this.#cluster.addReplica((replica) => this.#requestUntilCommitted({ kind: "add", replica }));
+    else this.#requestUntilCommitted({ kind: "remove", replica: schedule.pick(replicas) });
   }
 
   /** Ask the current leader repeatedly until the change is committed. */
-  #ask(change: PendingChange): void {
-    this.#change = change;
+  #requestUntilCommitted(change: PendingMembershipChange): void {
+    this.#pendingChange = change;
     const cluster = this.#cluster;
     const members = cluster.committedMembers();
-    if (members !== undefined && isDone(change, members)) {
-      this.#end(change);
+    if (members !== undefined && isChangeComplete(change, members)) {
+      this.#finishChange(change);
       return;
     }
     const leader = cluster.replicas.find(({ leads }) => leads);
     if (leader !== undefined) {
       const { process } = leader;
       // Build the request now: a paused leader may handle it after the replica has been removed again.
-      const asked = memberChangeOf(change, cluster);
+      const asked = toMemberChangeRequest(change, cluster);
       cluster.schedule.runOn(process.machine, 0, "input", () => void process.running?.changeMembers?.(asked));
     }
-    cluster.schedule.after(pollMs, () => this.#ask(change));
+    cluster.schedule.after(pollMs, () => this.#requestUntilCommitted(change));
   }
 
-  #end(change: PendingChange): void {
+  #finishChange(change: PendingMembershipChange): void {
     const { coverage, schedule } = this.#cluster;
-    this.#change = undefined;
+    this.#pendingChange = undefined;
     schedule.trace(() => `== ${change.kind} ${change.replica.process.name}: done`);
     if (change.kind === "add") coverage.reached("a replica was added to the group");
     else {
@@ -96,11 +96,17 @@ export class MembershipChanger {
   }
 }
 
-function memberChangeOf({ kind, replica }: PendingChange, cluster: SimCluster): MemberChange {
+function toMemberChangeRequest(
+  { kind, replica }: PendingMembershipChange,
+  cluster: SimCluster,
+): MemberChange {
   return kind === "add" ? { kind, replica: cluster.addressOf(replica) } : { kind, id: replica.id };
 }
 
-function isDone({ kind, replica: { id } }: PendingChange, members: readonly GroupMember[]): boolean {
+function isChangeComplete(
+  { kind, replica: { id } }: PendingMembershipChange,
+  members: readonly GroupMember[],
+): boolean {
   const member = members.find((one) => one.id === id);
   return kind === "add" ? member?.role === "voter" : member === undefined;
 }

@@ -24,7 +24,7 @@ export class KnownItems {
     if (this.all.every(({ name }) => name !== item.name)) this.all.push(item);
   }
 
-  named(name: string): KnownItem {
+  byName(name: string): KnownItem {
     return present(
       this.all.find((item) => item.name === name),
       `the item ${name}`,
@@ -32,7 +32,7 @@ export class KnownItems {
   }
 
   /** Update an item from an answer. */
-  learn({ op, status, item: name, value }: Operation): void {
+  updateFromAnswer({ op, status, item: name, value }: Operation): void {
     if (name === undefined || status !== 200 || (op !== "read" && op !== "change")) return;
     const item = this.all.find((one) => one.name === name);
     if (item === undefined) return;
@@ -69,7 +69,7 @@ const chances = {
 const linesMax = 4;
 const unitsMax = 5;
 
-export function oneItem(item: string, side: OrderRequest["side"], quantity: number): OrderRequest {
+export function singleItemOrder(item: string, side: OrderRequest["side"], quantity: number): OrderRequest {
   return { side, lines: [{ item, quantity }], short: true };
 }
 
@@ -83,10 +83,10 @@ export function drawOrderRequest(schedule: Schedule, items: KnownItems): OrderRe
   const quantity = (): number => schedule.between(1, unitsMax);
   const reference = schedule.chance(chances.reference) ? { reference: `ref-${schedule.between(1, 9)}` } : {};
   const limit = (item: KnownItem): Pick<OrderRequestLine, "limitMinor"> =>
-    schedule.chance(chances.limit) ? { limitMinor: limitFor(schedule, side, item) } : {};
+    schedule.chance(chances.limit) ? { limitMinor: drawPriceLimit(schedule, side, item) } : {};
   if (schedule.chance(chances.short)) {
     const item = pickItem(schedule, items);
-    const line = { item: item.name, quantity: quantity(), ...bySku(schedule, item), ...limit(item) };
+    const line = { item: item.name, quantity: quantity(), ...maybeUseSku(schedule, item), ...limit(item) };
     return { side, lines: [line], short: true, ...reference };
   }
   const lines: OrderRequestLine[] = [];
@@ -94,19 +94,19 @@ export function drawOrderRequest(schedule: Schedule, items: KnownItems): OrderRe
     const before = lines.at(-1);
     const item =
       before !== undefined && schedule.chance(chances.sameItem)
-        ? items.named(before.item)
+        ? items.byName(before.item)
         : pickItem(schedule, items);
     lines.push({
       item: item.name,
       quantity: quantity(),
-      ...(schedule.chance(chances.id) ? { by: { id: item.id } } : bySku(schedule, item)),
+      ...(schedule.chance(chances.id) ? { by: { id: item.id } } : maybeUseSku(schedule, item)),
       ...limit(item),
     });
   }
   return { side, lines, short: false, ...reference };
 }
 
-function bySku(schedule: Schedule, { sku }: KnownItem): Pick<OrderRequestLine, "by"> {
+function maybeUseSku(schedule: Schedule, { sku }: KnownItem): Pick<OrderRequestLine, "by"> {
   return sku !== undefined && schedule.chance(chances.sku) ? { by: { sku } } : {};
 }
 
@@ -114,7 +114,7 @@ function bySku(schedule: Schedule, { sku }: KnownItem): Pick<OrderRequestLine, "
  * Draws a price limit for an order line. Usually the last known price satisfies it; otherwise it misses that price by
  * one cent, so that the order should be refused.
  */
-function limitFor(schedule: Schedule, side: OrderRequest["side"], { priceMinor }: KnownItem): number {
+function drawPriceLimit(schedule: Schedule, side: OrderRequest["side"], { priceMinor }: KnownItem): number {
   const leeway = schedule.chance(chances.fairLimit) ? schedule.pick([0, 0, 50]) : -1;
   return Math.max(0, side === "buy" ? priceMinor + leeway : priceMinor - leeway);
 }

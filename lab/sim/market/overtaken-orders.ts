@@ -6,11 +6,11 @@
  */
 import type { Clients } from "./clients.ts";
 import type { SimCluster } from "./cluster.ts";
-import { type KnownItem, type OrderRequest, oneItem } from "./order-requests.ts";
+import { type KnownItem, type OrderRequest, singleItemOrder } from "./order-requests.ts";
 import { readItem, readList, readOrder } from "./reads.ts";
 import type { Shoppers } from "./shoppers.ts";
 
-const everyMs = 200;
+const overtakeIntervalMs = 200;
 /**
  * How long the leader's messages to the front-end are delayed. It is shorter than the time that a front-end has to
  * acknowledge an invalidation.
@@ -18,7 +18,7 @@ const everyMs = 200;
 const lagMs = 80;
 
 /** Whether the run with this seed includes the scenario of `overtakeOrders`. */
-export const overtakesOrders = (seed: number): boolean => seed % 3 === 0;
+export const hasOvertakenOrders = (seed: number): boolean => seed % 3 === 0;
 
 export function overtakeOrders(
   cluster: SimCluster,
@@ -27,7 +27,7 @@ export function overtakeOrders(
   isOver: () => boolean,
 ): void {
   const { schedule, network, coverage, frontendPorts } = cluster;
-  const client = shoppers.newClient();
+  const client = shoppers.newClientId();
 
   /**
    * Orders the item `first` through the delayed front-end, which acknowledges that change in advance. The second item
@@ -35,15 +35,15 @@ export function overtakeOrders(
    */
   const order = async (late: number, other: number, first: KnownItem, { name, sku }: KnownItem) => {
     const side = schedule.pick(["buy", "sell"] as const);
-    let request: OrderRequest = oneItem(first.name, side, 1);
+    let request: OrderRequest = singleItemOrder(first.name, side, 1);
     if (sku !== undefined && schedule.chance(0.5)) {
       const lines = [...request.lines, { item: name, quantity: 1, by: { sku } }];
       request = { side, lines, short: false };
     } else if (schedule.chance(0.4)) {
-      void shoppers.place(other, oneItem(name, side, 1));
+      void shoppers.placeOrder(other, singleItemOrder(name, side, 1));
       await clients.http.wait(2);
     }
-    void shoppers.place(late, request);
+    void shoppers.placeOrder(late, request);
   };
 
   const overtake = async (): Promise<void> => {
@@ -57,8 +57,8 @@ export function overtakeOrders(
     const [before] = await Promise.all([read(other), schedule.chance(0.7) && read(late)]);
     if (schedule.chance(0.5)) await readList(clients, client, late);
     if (isOver()) return;
-    const number = clients.nextNumber;
-    network.lag(leader, network.machineAt(late), lagMs);
+    const number = clients.nextOrderNumber;
+    network.delayLink(leader, network.machineAt(late), lagMs);
     await order(late, other, ...items);
     await clients.http.wait(schedule.between(5, lagMs / 2));
     const after = await read(other);
@@ -71,5 +71,5 @@ export function overtakeOrders(
     ]);
   };
 
-  if (frontendPorts.length > 1) clients.repeat(everyMs, () => void overtake());
+  if (frontendPorts.length > 1) clients.repeat(overtakeIntervalMs, () => void overtake());
 }

@@ -8,18 +8,18 @@ import type { Operation } from "../../check/history.ts";
 import type { Reply } from "../world/http-client.ts";
 import type { Clients } from "./clients.ts";
 import type { KnownItem } from "./order-requests.ts";
-import { positionOf } from "./retried-write.ts";
-import { factsOf, linesOf, stateOf } from "./writes.ts";
+import { replyPosition } from "./retried-write.ts";
+import { linesToHistoryFields, mutableItemFields, verifiedLines } from "./writes.ts";
 
 /** The share of item reads that ask for a minimum log position with `?atLeast=`. */
 const atLeastChance = 0.1;
 const byIdChance = 0.2;
 /** Share of lists that filter by the SKU. */
 const bySkuChance = 0.2;
-const byPartChance = 0.5;
+const searchChance = 0.5;
 
 /** Sends a GET request. Resolves to `undefined` if there was no answer; such reads are not recorded. */
-export async function get(clients: Clients, port: number, url: string): Promise<Reply | undefined> {
+export async function sendGet(clients: Clients, port: number, url: string): Promise<Reply | undefined> {
   const outcome = await clients.request(port, { method: "GET", url });
   if (outcome.kind !== "reply") clients.coverage.reached("a read was not answered");
   return outcome.kind !== "reply" || outcome.status === 503 ? undefined : outcome;
@@ -40,23 +40,31 @@ export async function readItem(
   item: string,
 ): Promise<number | undefined> {
   const { http, schedule, coverage } = clients;
-  const known = schedule.chance(atLeastChance) ? clients.lastChangeOf(item) : undefined;
-  const { id } = clients.items.named(item);
-  const path = clients.pathOf(schedule.chance(byIdChance) ? String(id) : item);
+  const known = schedule.chance(atLeastChance) ? clients.lastChangePosition(item) : undefined;
+  const { id } = clients.items.byName(item);
+  const path = clients.itemPath(schedule.chance(byIdChance) ? String(id) : item);
   const url = `${path}${known === undefined ? "" : `?atLeast=${known}`}`;
   const start = http.nowNs;
-  const reply = await get(clients, port, url);
+  const reply = await sendGet(clients, port, url);
   if (reply === undefined) return undefined;
   assertOk(reply, `GET ${url}`);
   const cache = reply.headers.get("x-cache");
   if (cache === "hit") coverage.reached("a read was a hit");
   else coverage.reached(cache === "miss" ? "a read was a miss" : "a read went past the cache");
   if (known !== undefined) coverage.reached("a reader asked for at least what was known");
-  const position = positionOf(reply);
+  const position = replyPosition(reply);
   const found = parseItem(parseBody(reply.body).data);
   assert(found.name === item && found.id === id, () => `GET ${url} shows ${found.name}`);
   const times = { start, end: http.nowNs };
-  clients.record({ client, op: "read", item, ...times, status: 200, position, value: stateOf(found) });
+  clients.record({
+    client,
+    op: "read",
+    item,
+    ...times,
+    status: 200,
+    position,
+    value: mutableItemFields(found),
+  });
   return position;
 }
 
@@ -64,14 +72,14 @@ export async function readItem(
  * Reads an item with `consistency=stale` and `atLeast`, and asserts that the reply is at least that new. The read is
  * not recorded, because a history contains only linearizable reads.
  */
-export async function readLastKnown(clients: Clients, port: number, item: string): Promise<void> {
-  const known = clients.lastChangeOf(item);
+export async function readStaleItem(clients: Clients, port: number, item: string): Promise<void> {
+  const known = clients.lastChangePosition(item);
   if (known === undefined) return;
-  const reply = await get(clients, port, `${clients.pathOf(item)}?consistency=stale&atLeast=${known}`);
+  const reply = await sendGet(clients, port, `${clients.itemPath(item)}?consistency=stale&atLeast=${known}`);
   if (reply === undefined) return;
   clients.coverage.reached("a last known value was shown");
   assertOk(reply, `the last known ${item}`);
-  assert(positionOf(reply) >= known, () => `${item} as at ${positionOf(reply)}, not at least ${known}`);
+  assert(replyPosition(reply) >= known, () => `${item} as at ${replyPosition(reply)}, not at least ${known}`);
 }
 
 /** List all items, search by a part of a name, or filter by a SKU. */
@@ -79,16 +87,16 @@ export async function readList(clients: Clients, client: number, port: number): 
   const { schedule, items } = clients;
   const one = schedule.pick(items.all);
   if (one.sku !== undefined && schedule.chance(bySkuChance))
-    await list(clients, client, port, `?sku=${encodeURIComponent(one.sku)}`, [one]);
-  else if (schedule.chance(byPartChance)) await search(clients, client, port, one.name);
-  else await list(clients, client, port, "", [...items.all]);
+    await listItems(clients, client, port, `?sku=${encodeURIComponent(one.sku)}`, [one]);
+  else if (schedule.chance(searchChance)) await searchItems(clients, client, port, one.name);
+  else await listItems(clients, client, port, "", [...items.all]);
 }
 
 /**
  * Searches for a random substring of an item's name, and checks the results. Resolves to true, or to `undefined` if
  * there was no answer.
  */
-export async function search(
+export async function searchItems(
   clients: Clients,
   client: number,
   port: number,
@@ -99,7 +107,7 @@ export async function search(
   const part = name.slice(start, start + schedule.between(1, name.length)).toLowerCase();
   const hasPart = (item: string): boolean => item.toLowerCase().includes(part);
   const known = items.all.filter((item) => hasPart(item.name));
-  const found = await list(clients, client, port, `?q=${part}`, known);
+  const found = await listItems(clients, client, port, `?q=${part}`, known);
   if (found === undefined) return undefined;
   coverage.reached("items were searched");
   for (const item of found) assert(hasPart(item), () => `a search for ${part} finds ${item}`);
@@ -110,7 +118,7 @@ export async function search(
  * Lists items with `query`, records the read, and resolves to the listed names. Asserts that the list contains all
  * `known` items.
  */
-async function list(
+async function listItems(
   clients: Clients,
   client: number,
   port: number,
@@ -119,15 +127,15 @@ async function list(
 ): Promise<readonly string[] | undefined> {
   const { http } = clients;
   const start = http.nowNs;
-  const reply = await get(clients, port, clients.pathOf("").slice(0, -1) + query);
+  const reply = await sendGet(clients, port, clients.itemPath("").slice(0, -1) + query);
   if (reply === undefined) return undefined;
   assertOk(reply, "a list");
   const items = parseItems(parseBody(reply.body).data);
   const names = items.map(({ name }) => name);
   for (const { name } of known) assert(names.includes(name), () => `a list lacks ${name}`);
-  const rows = items.map((item) => ({ item: item.name, ...stateOf(item) }));
+  const rows = items.map((item) => ({ item: item.name, ...mutableItemFields(item) }));
   const times = { start, end: http.nowNs };
-  clients.record({ client, op: "list", ...times, status: 200, position: positionOf(reply), rows });
+  clients.record({ client, op: "list", ...times, status: 200, position: replyPosition(reply), rows });
   return names;
 }
 
@@ -140,17 +148,17 @@ export async function readOrder(
 ): Promise<boolean | undefined> {
   const { http } = clients;
   const start = http.nowNs;
-  const reply = await get(clients, port, `/orders/${number}`);
+  const reply = await sendGet(clients, port, `/orders/${number}`);
   if (reply === undefined) return undefined;
   const { status } = reply;
   if (status !== 404) assertOk(reply, `order ${number}`);
-  const facts = status === 200 ? orderFacts(clients, reply) : {};
+  const facts = status === 200 ? orderHistoryFields(clients, reply) : {};
   const asked = { client, op: "query", number, start, end: http.nowNs } as const;
-  clients.record({ ...asked, status, position: positionOf(reply), ...facts });
+  clients.record({ ...asked, status, position: replyPosition(reply), ...facts });
   return status === 200;
 }
 
-function orderFacts({ coverage }: Clients, { body, headers }: Reply): Partial<Operation> {
+function orderHistoryFields({ coverage }: Clients, { body, headers }: Reply): Partial<Operation> {
   const order = parseOrder(parseBody(body).data);
   const cancelled = order.status === "cancelled";
   const isLastKnown = headers.has("age");
@@ -158,5 +166,9 @@ function orderFacts({ coverage }: Clients, { body, headers }: Reply): Partial<Op
   if (isLastKnown) coverage.reached("an order was shown as it was last known");
   // A possibly stale reply (one with an `Age` header) does not prove that the order is still uncancelled, so leave
   // `cancelled` out.
-  return { side: order.side, ...factsOf(linesOf(order)), ...(!isLastKnown && { cancelled }) };
+  return {
+    side: order.side,
+    ...linesToHistoryFields(verifiedLines(order)),
+    ...(!isLastKnown && { cancelled }),
+  };
 }

@@ -16,7 +16,7 @@ export const lamp: ItemRow = {
  * Builds a replica's rows for a test, with the market's clock at tick 3. `tables` is keyed by table name. Each of
  * `changes` becomes a row of the journal, starting at log position 5.
  */
-export function madeUpRows(
+export function fakeReplicaRows(
   tables: object,
   changes: readonly JournalChange[] = [],
   orders: readonly OrderRow[] = [],

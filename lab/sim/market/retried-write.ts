@@ -29,7 +29,7 @@ const repeatWithinMs = 2_000;
 const abandonChance = 0.3;
 const repeatChance = 0.08;
 
-export function positionOf({ headers }: Reply): number {
+export function replyPosition({ headers }: Reply): number {
   const position = Number(headers.get("bazaar-position") ?? Number.NaN);
   assert(Number.isSafeInteger(position), "a reply has its position");
   return position;
@@ -39,7 +39,7 @@ export function positionOf({ headers }: Reply): number {
  * Extracts from an error reply the fields that the history records. For an order with several lines, they include the
  * item that caused the refusal.
  */
-export function refusalOf(
+export function refusalHistoryFields(
   error: unknown,
   status: number,
   { lines }: Pick<Operation, "lines">,
@@ -84,7 +84,7 @@ export async function writeUntilAnswered(
       // Only reuse idempotency keys that the client chose. The market may forget a key that it assigned as soon as the
       // answer is delivered.
       if (options.key !== undefined && schedule.chance(repeatChance))
-        void useKeyAgain(clients, { ...options, key: options.key });
+        void reuseIdempotencyKey(clients, { ...options, key: options.key });
       return operation;
     }
     if (outcome.kind === "reply" && status === 504) {
@@ -112,8 +112,12 @@ export async function writeUntilAnswered(
 }
 
 /** Calls `writeUntilAnswered` with a new key and a random front-end. */
-export function writeWithKey(clients: Clients, client: number, write: Write): Promise<Operation | undefined> {
-  const options = { client, write, key: clients.newKey() };
+export function writeWithNewKey(
+  clients: Clients,
+  client: number,
+  write: Write,
+): Promise<Operation | undefined> {
+  const options = { client, write, key: clients.newIdempotencyKey() };
   return writeUntilAnswered(clients, options, clients.schedule.pick(clients.ports));
 }
 
@@ -121,7 +125,7 @@ export function writeWithKey(clients: Clients, client: number, write: Write): Pr
  * Reuses the idempotency key of an answered write. It either repeats the same request, which must get the same answer,
  * or sends a different one, which must be refused.
  */
-async function useKeyAgain(
+async function reuseIdempotencyKey(
   clients: Clients,
   options: WriteOptions & { readonly key: string },
 ): Promise<void> {
@@ -160,7 +164,7 @@ function recordAnswer(
     start,
     end: http.nowNs,
     status,
-    position: headers.has("bazaar-position") ? positionOf(reply) : null,
+    position: headers.has("bazaar-position") ? replyPosition(reply) : null,
   };
   let operation: Operation;
   if (status === 200) {
@@ -169,7 +173,10 @@ function recordAnswer(
   } else {
     assert(status === 409, () => `a write (${asked.op}) was answered ${status} ${body}`);
     if (asked.op === "order") coverage.reached("an order was refused by the market");
-    operation = { ...asked, ...(write.refused?.(parsed.error) ?? refusalOf(parsed.error, status, asked)) };
+    operation = {
+      ...asked,
+      ...(write.refused?.(parsed.error) ?? refusalHistoryFields(parsed.error, status, asked)),
+    };
   }
   clients.record(operation);
   return operation;

@@ -6,18 +6,18 @@
 import type { Operation } from "../../check/history.ts";
 import type { Clients } from "./clients.ts";
 import { drawOrderRequest, type OrderRequest, pickItem } from "./order-requests.ts";
-import { readItem, readLastKnown, readList, readOrder } from "./reads.ts";
+import { readItem, readList, readOrder, readStaleItem } from "./reads.ts";
 import { writeUntilAnswered } from "./retried-write.ts";
 import type { ShopperAction } from "./simulated-feature.ts";
-import { order } from "./writes.ts";
+import { orderWrite } from "./writes.ts";
 
 /** The probabilities that a client sends a burst of orders, or a burst of list requests, instead of just one. */
-const chances = { burst: 0.03, lists: 0.3 } as const;
+const burstChances = { burst: 0.03, lists: 0.3 } as const;
 
 export class Shoppers {
   readonly #clients: Clients;
   readonly #actions: readonly ShopperAction[];
-  #lastClient = 0;
+  #lastClientId = 0;
 
   constructor(clients: Clients, actions: readonly ShopperAction[]) {
     this.#clients = clients;
@@ -29,36 +29,41 @@ export class Shoppers {
     const everyMs = slowdown * schedule.pick([100, 250, 600]);
     const readEveryMs = slowdown * schedule.pick([30, 60, 125, 300]);
     for (let i = schedule.between(1, 3); i > 0; i--) {
-      const client = ++this.#lastClient;
+      const client = ++this.#lastClientId;
       this.#clients.repeat(everyMs, () => this.#writeSomething(client));
     }
     for (let i = schedule.between(1, 3); i > 0; i--) {
-      const client = ++this.#lastClient;
+      const client = ++this.#lastClientId;
       this.#clients.repeat(readEveryMs, () => this.#readSomething(client));
     }
-    for (let i = schedule.between(1, 2); i > 0; i--) this.#crossRead(++this.#lastClient, readEveryMs);
+    for (let i = schedule.between(1, 2); i > 0; i--)
+      this.#startCrossReader(++this.#lastClientId, readEveryMs);
   }
 
   /** Returns a new, unique client id. */
-  newClient(): number {
-    return ++this.#lastClient;
+  newClientId(): number {
+    return ++this.#lastClientId;
   }
 
   /** Place one order and retry it until it is answered. */
-  place(port: number, orderRequest: OrderRequest): Promise<Operation | undefined> {
-    const options = { client: ++this.#lastClient, write: order(orderRequest), key: this.#clients.newKey() };
+  placeOrder(port: number, orderRequest: OrderRequest): Promise<Operation | undefined> {
+    const options = {
+      client: ++this.#lastClientId,
+      write: orderWrite(orderRequest),
+      key: this.#clients.newIdempotencyKey(),
+    };
     return writeUntilAnswered(this.#clients, { ...options, isRequired: true }, port);
   }
 
   #readSomething(client: number): void {
-    const { schedule, nextNumber } = this.#clients;
+    const { schedule, nextOrderNumber: nextNumber } = this.#clients;
     const port = schedule.pick(this.#clients.ports);
     const what = schedule.random();
     const item = (): string => pickItem(schedule, this.#clients.items).name;
     if (what < 0.05) this.#readLists(client);
     else if (what < 0.2 && nextNumber > 0)
       void readOrder(this.#clients, client, port, schedule.between(0, nextNumber));
-    else if (what < 0.23) void readLastKnown(this.#clients, port, item());
+    else if (what < 0.23) void readStaleItem(this.#clients, port, item());
     else void readItem(this.#clients, client, port, item());
   }
 
@@ -68,13 +73,13 @@ export class Shoppers {
    */
   #readLists(client: number): void {
     const { schedule } = this.#clients;
-    const isBurst = schedule.chance(chances.lists);
+    const isBurst = schedule.chance(burstChances.lists);
     for (let i = isBurst ? schedule.between(3, 10) : 1; i > 0; i--)
       void readList(this.#clients, client, schedule.pick(this.#clients.ports));
     if (isBurst) this.#writeSomething(client);
   }
 
-  #crossRead(client: number, everyMs: number): void {
+  #startCrossReader(client: number, everyMs: number): void {
     const { schedule, ports, coverage } = this.#clients;
     const from = schedule.pick(ports);
     const item = schedule.pick(this.#clients.items.all).name;
@@ -100,15 +105,15 @@ export class Shoppers {
       what -= action.chance;
       if (what < 0) return action.run(client);
     }
-    this.#order(client);
+    this.#sendRandomOrders(client);
   }
 
-  #order(client: number): void {
+  #sendRandomOrders(client: number): void {
     const clients = this.#clients;
     const { schedule, items, ports } = clients;
-    const write = order(drawOrderRequest(schedule, items));
-    for (let i = schedule.chance(chances.burst) ? schedule.between(5, 40) : 1; i > 0; i--) {
-      const options = { client, write, key: schedule.chance(0.3) ? undefined : clients.newKey() };
+    const write = orderWrite(drawOrderRequest(schedule, items));
+    for (let i = schedule.chance(burstChances.burst) ? schedule.between(5, 40) : 1; i > 0; i--) {
+      const options = { client, write, key: schedule.chance(0.3) ? undefined : clients.newIdempotencyKey() };
       void writeUntilAnswered(clients, options, schedule.pick(ports));
     }
   }

@@ -26,10 +26,10 @@ export interface Simulation<Situation extends string = string> {
    */
   rules?(seed: number): object;
   /** Returns the feature's hooks for one simulated run. Called before the processes start. */
-  join(scene: Scene<Situation>): Participant;
+  join(scene: SimulationContext<Situation>): Participant;
 }
 
-export interface Scene<Situation extends string> {
+export interface SimulationContext<Situation extends string> {
   /**
    * The run's seed. A feature should decide whether its clients take part with its own generator, `seededRandom(seed ^
    * salt)`, so that it does not alter the runs without them.

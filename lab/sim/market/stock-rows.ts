@@ -8,7 +8,7 @@ import type { ItemRow } from "../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "./replica-rows.ts";
 
 /** Units of one item at one location. */
-export interface Units {
+export interface UnitsAtLocation {
   readonly id: number;
   readonly location: string;
   readonly quantity: number;
@@ -16,15 +16,15 @@ export interface Units {
   readonly isUnstocked?: boolean;
 }
 
-export class Tally {
+export class StockTally {
   readonly #units = new Map<string, number>();
 
-  add(all: readonly Units[], sign = 1): void {
+  add(all: readonly UnitsAtLocation[], sign = 1): void {
     for (const { id, location, quantity } of all)
-      this.#units.set(`${id} ${location}`, this.at(id, location) + sign * quantity);
+      this.#units.set(`${id} ${location}`, this.unitsAt(id, location) + sign * quantity);
   }
 
-  at(id: number, location: string): number {
+  unitsAt(id: number, location: string): number {
     return this.#units.get(`${id} ${location}`) ?? 0;
   }
 }
@@ -33,8 +33,12 @@ export class Tally {
  * Returns the stock that an order line took, by item and location, including bundle components. `start` and `end`
  * (exclusive) select a range of the line's units.
  */
-export function takenBy(line: OrderLine, start = 0, end: number = line.quantity): readonly Units[] {
-  return [{ ...line, units: 1 }, ...(line.uses ?? [])].flatMap(({ id, units, from }): Units[] => {
+export function stockTakenByLine(
+  line: OrderLine,
+  start = 0,
+  end: number = line.quantity,
+): readonly UnitsAtLocation[] {
+  return [{ ...line, units: 1 }, ...(line.uses ?? [])].flatMap(({ id, units, from }): UnitsAtLocation[] => {
     const quantity = (end - start) * units;
     if (from === undefined || from.length === 0)
       return [{ id, location: "default", quantity, isUnstocked: from !== undefined }];
@@ -45,8 +49,8 @@ export function takenBy(line: OrderLine, start = 0, end: number = line.quantity)
   });
 }
 
-type Counter = "quantity" | "held" | "supplied";
-export type Place = Record<Counter, number> & {
+type StockCounter = "quantity" | "held" | "supplied";
+export type LocationCounters = Record<StockCounter, number> & {
   readonly id: number;
   readonly location: string;
   readonly name: string;
@@ -56,8 +60,8 @@ export type Place = Record<Counter, number> & {
  * Splits an item's stock counters by location, each with a name for error messages. The location `default` gets the
  * item's totals minus those of the other selling locations.
  */
-export function placesOf({ id, name, places = [], ...sums }: ItemRow): readonly Place[] {
-  const rest = (counter: Counter): number =>
+export function countersByLocation({ id, name, places = [], ...sums }: ItemRow): readonly LocationCounters[] {
+  const rest = (counter: StockCounter): number =>
     places.reduce((units, place) => units - (place.isAside ? 0 : place[counter]), sums[counter] ?? 0);
   const first = {
     location: "default",
@@ -72,12 +76,12 @@ export function placesOf({ id, name, places = [], ...sums }: ItemRow): readonly 
 
 interface TradedUnits {
   /** The units that customers have. Units that they sold to the market count as negative. */
-  readonly kept: readonly Units[];
+  readonly kept: readonly UnitsAtLocation[];
   /**
    * The units of each return, and the location `to` where they were restocked. `to` is `undefined` if they were written
    * off.
    */
-  readonly returned: readonly { readonly units: Units; readonly to: string | undefined }[];
+  readonly returned: readonly { readonly units: UnitsAtLocation; readonly to: string | undefined }[];
 }
 
 /** The state of one unit of a line. A number is the id of the fulfillment that has shipped it. */
@@ -108,18 +112,18 @@ export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Tr
     .flatMap((entry) => {
       if (entry.kind === "order-fulfilled")
         for (const { line, quantity } of entry.lines)
-          replaceFirst(statesOf(entry.order, line), quantity, "unshipped", entry.id, (i) =>
-            takenBy(present(linesOf(entry.order)[line], "a shipped line"), i, i + 1).every(
+          replaceFirstStates(statesOf(entry.order, line), quantity, "unshipped", entry.id, (i) =>
+            stockTakenByLine(present(linesOf(entry.order)[line], "a shipped line"), i, i + 1).every(
               ({ location, isUnstocked }) => isUnstocked || location === entry.location,
             ),
           );
       if (entry.kind === "fulfillment-cancelled")
         for (const units of states.get(entry.order) ?? [])
-          replaceFirst(units, units.length, entry.id, "unshipped");
+          replaceFirstStates(units, units.length, entry.id, "unshipped");
       if (entry.kind !== "units-returned") return [];
       return entry.lines.flatMap(({ line, quantity, fulfilled, location }) =>
-        returnLast(statesOf(entry.order, line), quantity, fulfilled)
-          .flatMap((i) => takenBy(present(linesOf(entry.order)[line], "a returned line"), i, i + 1))
+        markLastUnitsReturned(statesOf(entry.order, line), quantity, fulfilled)
+          .flatMap((i) => stockTakenByLine(present(linesOf(entry.order)[line], "a returned line"), i, i + 1))
           .map((units) => ({ units, to: entry.restocked ? (location ?? units.location) : undefined })),
       );
     });
@@ -133,7 +137,7 @@ export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Tr
   return { kept, returned };
 }
 
-function replaceFirst(
+function replaceFirstStates(
   states: UnitState[],
   count: number,
   from: UnitState,
@@ -146,7 +150,7 @@ function replaceFirst(
 }
 
 /** Marks the last `count` shipped (or unshipped) units of a line as returned, and returns their indexes. */
-function returnLast(states: UnitState[], count: number, isShipped = false): readonly number[] {
+function markLastUnitsReturned(states: UnitState[], count: number, isShipped = false): readonly number[] {
   const isMeant = (i: number): boolean =>
     isShipped ? typeof states[i] === "number" : states[i] === "unshipped";
   const indexes = [...states.keys()].filter(isMeant).slice(-count);
@@ -154,5 +158,6 @@ function returnLast(states: UnitState[], count: number, isShipped = false): read
   return indexes;
 }
 
-const keptUnitsOf = (line: OrderLine, states?: readonly UnitState[]): readonly Units[] =>
-  states?.flatMap((state, i) => (state === "returned" ? [] : takenBy(line, i, i + 1))) ?? takenBy(line);
+const keptUnitsOf = (line: OrderLine, states?: readonly UnitState[]): readonly UnitsAtLocation[] =>
+  states?.flatMap((state, i) => (state === "returned" ? [] : stockTakenByLine(line, i, i + 1))) ??
+  stockTakenByLine(line);

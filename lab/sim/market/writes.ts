@@ -34,7 +34,7 @@ export function jsonRequest(method: string, url: string, body: object): Request 
 }
 
 /** Builds the JSON body of an order request. */
-export function orderOf({ side: type, lines, short, reference }: OrderRequest): object {
+export function orderRequestBody({ side: type, lines, short, reference }: OrderRequest): object {
   const [only] = lines as [OrderRequestLine];
   const more = { type, ...(reference !== undefined && { reference }) };
   const guard = type === "buy" ? "maxPriceMinor" : "minPriceMinor";
@@ -50,8 +50,8 @@ export function orderOf({ side: type, lines, short, reference }: OrderRequest): 
   return { lines: asked, ...more };
 }
 
-export function batch(orderRequests: readonly OrderRequest[]): Request {
-  return jsonRequest("POST", "/orders/batch", { orders: orderRequests.map(orderOf) });
+export function batchRequest(orderRequests: readonly OrderRequest[]): Request {
+  return jsonRequest("POST", "/orders/batch", { orders: orderRequests.map(orderRequestBody) });
 }
 
 /** Orders that differ from this one in a single field. */
@@ -80,7 +80,7 @@ function orderVariants(orderRequest: OrderRequest): OrderRequest[] {
  * Converts an order's lines to the fields that the history records. A single line without a price limit becomes `item`
  * and `quantity` instead of `lines`.
  */
-export function factsOf(
+export function linesToHistoryFields(
   lines: readonly OrderedLine[],
 ): Pick<Operation, "item" | "quantity" | "lines" | "value"> {
   const [first, ...more] = lines as [OrderedLine];
@@ -90,22 +90,22 @@ export function factsOf(
 }
 
 /** Returns the lines of an order or hold in a reply, and asserts that they add up to its total. */
-export function linesOf({ lines, totalMinor, ...which }: Order | Hold): OrderedLine[] {
+export function verifiedLines({ lines, totalMinor, ...which }: Order | Hold): OrderedLine[] {
   const total = lines.reduce((sum, { quantity, priceMinor }) => sum + quantity * priceMinor, 0);
   const name = "id" in which ? `hold ${which.id}` : `order ${which.number}`;
   assert(total === totalMinor, () => `${name} costs ${totalMinor}, and its lines ${total}`);
   return lines.map(({ name, quantity, priceMinor }) => ({ item: name, quantity, priceMinor }));
 }
 
-export function order(orderRequest: OrderRequest): Write {
-  const request = (what: OrderRequest): Request => jsonRequest("POST", "/orders", orderOf(what));
+export function orderWrite(orderRequest: OrderRequest): Write {
+  const request = (what: OrderRequest): Request => jsonRequest("POST", "/orders", orderRequestBody(what));
   const { side, reference } = orderRequest;
   const lines = orderRequest.lines.map(({ by: _, ...line }) => line);
   return {
-    asked: { op: "order", side, ...factsOf(lines) },
+    asked: { op: "order", side, ...linesToHistoryFields(lines) },
     request: request(orderRequest),
-    others: [...orderVariants(orderRequest).map(request), batch([orderRequest])],
-    told: (data) => answerFields(parseOrder(data), lines, reference),
+    others: [...orderVariants(orderRequest).map(request), batchRequest([orderRequest])],
+    told: (data) => historyFieldsFromReply(parseOrder(data), lines, reference),
   };
 }
 
@@ -113,27 +113,29 @@ export function order(orderRequest: OrderRequest): Write {
  * Asserts that the order in a reply has the requested lines and reference, and returns the fields that the history
  * records.
  */
-function answerFields(
+function historyFieldsFromReply(
   placed: Order,
   asked: readonly OrderedLine[],
   reference: string | undefined,
 ): Pick<Operation, "number" | "value" | "lines"> {
   const { number } = placed;
-  const shown = linesOf(placed);
+  const shown = verifiedLines(placed);
   const isSame =
     shown.length === asked.length &&
     shown.every(({ item, quantity }, i) => item === asked[i]?.item && quantity === asked[i]?.quantity);
   assert(isSame, () => `order ${number} has other lines than were asked for: ${JSON.stringify(shown)}`);
   assert(placed.reference === reference, () => `order ${number} has the reference ${placed.reference}`);
-  const { lines, value } = factsOf(asked.map((line, i) => ({ ...line, ...pricesOf(shown[i]) })));
+  const { lines, value } = linesToHistoryFields(
+    asked.map((line, i) => ({ ...line, ...linePrice(shown[i]) })),
+  );
   return { number, ...(lines !== undefined && { lines }), ...(value !== undefined && { value }) };
 }
 
-export function pricesOf(line: OrderedLine | undefined): Pick<OrderedLine, "priceMinor"> {
+export function linePrice(line: OrderedLine | undefined): Pick<OrderedLine, "priceMinor"> {
   return { priceMinor: present(line?.priceMinor, "a line's price") };
 }
 
 /** The fields of an item that can change. */
-export function stateOf({ quantity, volume, priceMinor }: Item): Required<Operation>["value"] {
+export function mutableItemFields({ quantity, volume, priceMinor }: Item): Required<Operation>["value"] {
   return { quantity, volume, priceMinor };
 }

@@ -10,11 +10,16 @@ import type { Item } from "../../../src/market/state/market.ts";
  * Called each time that a replica has applied a log entry. `position` is that of the entry's first command. `time` and
  * `items` are the market's clock and items after the entry.
  */
-type Watcher = (commands: readonly Command[], position: number, time: number, items: readonly Item[]) => void;
+type EntryWatcher = (
+  commands: readonly Command[],
+  position: number,
+  time: number,
+  items: readonly Item[],
+) => void;
 
-let watcher: Watcher | undefined;
+let watcher: EntryWatcher | undefined;
 
-export function watchEntries(next: Watcher | undefined): void {
+export function watchEntries(next: EntryWatcher | undefined): void {
   watcher = next;
 }
 

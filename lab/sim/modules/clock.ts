@@ -6,20 +6,20 @@ import { assert, present } from "../../../src/lib/assert.ts";
 import { Machine } from "../machines/machine.ts";
 import type { Event, Schedule } from "../machines/schedule.ts";
 
-let schedule: Schedule | undefined;
+let activeSchedule: Schedule | undefined;
 
 /** Activates a simulated world. Only one world is active at a time. */
 export function enterWorld(entered: Schedule | undefined): void {
-  schedule = entered;
+  activeSchedule = entered;
 }
 
 /** Whether a simulated world is active. None is while production modules are being loaded. */
 export function hasWorld(): boolean {
-  return schedule !== undefined;
+  return activeSchedule !== undefined;
 }
 
 export function currentSchedule(): Schedule {
-  return present(schedule, "a world that is simulated");
+  return present(activeSchedule, "a world that is simulated");
 }
 
 export function currentMachine(): Machine {
@@ -38,7 +38,7 @@ const lateChance = 0.01;
  * Draws a timer's error in milliseconds: usually slightly early (negative), and sometimes late. Node's timers behave so
  * because they use whole milliseconds of a clock that is read once per event-loop turn.
  */
-function lateness({ random }: Schedule): number {
+function drawTimerErrorMs({ random }: Schedule): number {
   return random() < lateChance ? random() * lateMsMax : -random() * earlyMsMax;
 }
 
@@ -52,14 +52,14 @@ class Timer {
   constructor(run: () => void, delayMs: number, repeats: boolean) {
     this.#machine = currentMachine();
     this.#run = run;
-    this.#delayMs = this.#machine.trueMs(Math.max(timerDelayMsMin, delayMs));
+    this.#delayMs = this.#machine.toTrueMs(Math.max(timerDelayMsMin, delayMs));
     this.#repeats = repeats;
     this.#start();
   }
 
   #start(): void {
     const { schedule: at } = this.#machine;
-    this.#event = at.runOn(this.#machine, Math.max(0, this.#delayMs + lateness(at)), "timer", () => {
+    this.#event = at.runOn(this.#machine, Math.max(0, this.#delayMs + drawTimerErrorMs(at)), "timer", () => {
       // As in Node, an interval is scheduled again after its callback.
       if (!this.#repeats) this.#event = undefined;
       this.#run();

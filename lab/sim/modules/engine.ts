@@ -52,29 +52,29 @@ class SharedEngine {
     for (const { machine, generation, listener } of this.watchers) {
       const { schedule } = machine;
       if (machine.generation !== generation || this.isCut(machine) || schedule.chance(lossChance)) continue;
-      schedule.runOn(machine, delayOf(machine), "input", () => listener(record));
+      schedule.runOn(machine, drawDelayMs(machine), "input", () => listener(record));
     }
     return true;
   }
 }
 
-let shared = new SharedEngine();
+let sharedEngine = new SharedEngine();
 
 /** Discards the simulated engine's state. Call this at the end of a simulated run. */
 export function removeEngine(): void {
-  shared = new SharedEngine();
+  sharedEngine = new SharedEngine();
 }
 
 type EngineBackup = Pick<SharedEngine, "record" | "chunks" | "texts">;
 
 export function backUpEngine(): EngineBackup {
-  return { record: shared.record, chunks: shared.chunks, texts: new Map(shared.texts) };
+  return { record: sharedEngine.record, chunks: sharedEngine.chunks, texts: new Map(sharedEngine.texts) };
 }
 
 /** Restores the engine from a backup, or empties it if `backup` is `undefined`. Requests in flight are dropped. */
 export function restoreEngine(backup: EngineBackup | undefined): void {
   const { record, chunks = [], texts = new Map() } = backup ?? {};
-  Object.assign(shared, { record, chunks, texts, restores: shared.restores + 1 });
+  Object.assign(sharedEngine, { record, chunks, texts, restores: sharedEngine.restores + 1 });
 }
 
 /**
@@ -82,11 +82,11 @@ export function restoreEngine(backup: EngineBackup | undefined): void {
  * writes.
  */
 export function cutFromEngine(machine: Machine, ms: number): void {
-  const { outages } = shared;
+  const { outages } = sharedEngine;
   outages.set(machine, Math.max(outages.get(machine) ?? 0, machine.schedule.now + ms));
 }
 
-function delayOf({ schedule }: Machine): number {
+function drawDelayMs({ schedule }: Machine): number {
   return schedule.random() * (schedule.chance(slowChance) ? slowMs : delayMs);
 }
 
@@ -94,10 +94,10 @@ function delayOf({ schedule }: Machine): number {
  * Simulates one request to the engine, with delays and losses; `act` is its effect. A request that was sent takes
  * effect even if its process ends meanwhile.
  */
-function request<T>(act: () => T, isWrite = false): Promise<T> {
+function sendEngineRequest<T>(act: () => T, isWrite = false): Promise<T> {
   const machine = currentMachine();
   const { schedule, generation } = machine;
-  const engine = shared;
+  const engine = sharedEngine;
   const { restores } = engine;
   const isOutdated = (): boolean => engine.restores !== restores;
   if (schedule.chance(outageChance)) cutFromEngine(machine, schedule.random() * outageMs);
@@ -110,22 +110,22 @@ function request<T>(act: () => T, isWrite = false): Promise<T> {
     if (isLost()) return fail();
     if (isWrite && schedule.chance(repeatChance))
       schedule.after(schedule.random() * repeatedWithinMs, () => isOutdated() || act());
-    schedule.after(delayOf(machine), () => {
+    schedule.after(drawDelayMs(machine), () => {
       if (isOutdated()) return fail();
       const found = act();
       if (isLost()) fail();
-      else answer(delayOf(machine), () => resolve(found));
+      else answer(drawDelayMs(machine), () => resolve(found));
     });
   });
 }
 
 export function openEngine(): Engine {
-  const engine = shared;
+  const engine = sharedEngine;
   return {
-    read: () => request(() => engine.record),
-    write: (record, chunk) => request(() => engine.write(record, chunk), true),
+    read: () => sendEngineRequest(() => engine.record),
+    write: (record, chunk) => sendEngineRequest(() => engine.write(record, chunk), true),
     chunks: (after: LogIndex, maxBytes: number) =>
-      request(() => {
+      sendEngineRequest(() => {
         const found: Chunk[] = [];
         let bytes = 0;
         for (const chunk of engine.chunks) {
@@ -137,7 +137,7 @@ export function openEngine(): Engine {
         return found;
       }),
     removeChunks: (through) =>
-      request(() => {
+      sendEngineRequest(() => {
         engine.chunks = engine.chunks.filter((chunk) => lastIndexOf(chunk) > through);
       }),
     watch: (listener) => {
@@ -146,15 +146,16 @@ export function openEngine(): Engine {
       engine.watchers.add(watcher);
       return () => engine.watchers.delete(watcher);
     },
-    putRecord: (key, value) => request(() => void engine.texts.set(key, value)),
+    putRecord: (key, value) => sendEngineRequest(() => void engine.texts.set(key, value)),
     addRecord: (key, value) =>
-      request(() => {
+      sendEngineRequest(() => {
         if (engine.texts.has(key)) return false;
         engine.texts.set(key, value);
         return true;
       }),
-    removeRecord: (key) => request(() => void engine.texts.delete(key)),
-    records: (prefix) => request(() => new Map([...engine.texts].filter(([key]) => key.startsWith(prefix)))),
+    removeRecord: (key) => sendEngineRequest(() => void engine.texts.delete(key)),
+    records: (prefix) =>
+      sendEngineRequest(() => new Map([...engine.texts].filter(([key]) => key.startsWith(prefix)))),
     close: () => Promise.resolve(),
   };
 }

@@ -57,14 +57,14 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 class ServerResponse extends EventEmitter {
   headersSent = false;
-  readonly #roundTrip: HttpExchange;
+  readonly #exchange: HttpExchange;
   statusCode = 0;
   readonly #body: Buffer[] = [];
   readonly #headers = new Map<string, string>();
 
   constructor(roundTrip: HttpExchange) {
     super();
-    this.#roundTrip = roundTrip;
+    this.#exchange = roundTrip;
   }
 
   /** Does nothing: simulated clients read replies immediately, so a reply never times out. */
@@ -101,7 +101,7 @@ class ServerResponse extends EventEmitter {
   end(body = "", encoding: BufferEncoding = "utf8"): this {
     const hasText = this.#body.length === 0 && encoding === "utf8";
     const text = hasText ? body : Buffer.concat([...this.#body, Buffer.from(body, encoding)]).toString();
-    this.#roundTrip.reply(this.statusCode, this.#headers, text);
+    this.#exchange.reply(this.statusCode, this.#headers, text);
     this.emit("close");
     return this;
   }
@@ -110,56 +110,56 @@ class ServerResponse extends EventEmitter {
 class HttpExchange {
   readonly #client: Machine;
   readonly #request: Request;
-  readonly #done: (outcome: Outcome) => void;
-  readonly #there: Channel;
-  readonly #back: Channel;
-  #over = false;
+  readonly #onOutcome: (outcome: Outcome) => void;
+  readonly #requestChannel: Channel;
+  readonly #replyChannel: Channel;
+  #isFinished = false;
 
   constructor(client: Machine, server: Machine, request: Request, done: (outcome: Outcome) => void) {
     this.#client = client;
     this.#request = request;
-    this.#done = done;
-    this.#there = new Channel(client, server);
-    this.#back = new Channel(server, client);
+    this.#onOutcome = done;
+    this.#requestChannel = new Channel(client, server);
+    this.#replyChannel = new Channel(server, client);
   }
 
   send(port: number): void {
     const request = this.#request;
     const net = currentNetwork();
     const arrive = (): void => {
-      const { to } = this.#there;
+      const { to } = this.#requestChannel;
       if (!to.hasPower) return;
       const server = net.listening.get(port)?.server;
       if (!(server instanceof Server)) {
-        this.#answer({ kind: "refused" });
+        this.#sendOutcome({ kind: "refused" });
         return;
       }
-      net.attach(to, this);
+      net.addExitListener(to, this);
       server.receive(request, new ServerResponse(this));
     };
-    net.carry(this.#there, arrive, { kind: "http", request });
+    net.carry(this.#requestChannel, arrive, { kind: "http", request });
   }
 
   /** Called when the server process that was handling this request has ended. */
   ended(): void {
-    if (this.#there.to.hasPower) this.#answer({ kind: "lost" });
+    if (this.#requestChannel.to.hasPower) this.#sendOutcome({ kind: "lost" });
   }
 
   reply(status: number, headers: ReadonlyMap<string, string>, body: string): void {
-    currentNetwork().detach(this.#there.to, this);
-    this.#answer({ kind: "reply", status, headers, body });
+    currentNetwork().removeExitListener(this.#requestChannel.to, this);
+    this.#sendOutcome({ kind: "reply", status, headers, body });
   }
 
-  #answer(outcome: Outcome): void {
+  #sendOutcome(outcome: Outcome): void {
     const client = this.#client;
     const arrive = (): void => {
-      if (this.#over) return;
-      this.#over = true;
-      client.schedule.runOn(client, 0, "input", () => this.#done(outcome));
+      if (this.#isFinished) return;
+      this.#isFinished = true;
+      client.schedule.runOn(client, 0, "input", () => this.#onOutcome(outcome));
     };
-    if (outcome.kind !== "reply") currentNetwork().carry(this.#back, arrive);
+    if (outcome.kind !== "reply") currentNetwork().carry(this.#replyChannel, arrive);
     else
-      currentNetwork().carry(this.#back, arrive, {
+      currentNetwork().carry(this.#replyChannel, arrive, {
         kind: "http",
         request: this.#request,
         status: outcome.status,

@@ -8,12 +8,12 @@ import { connect, createServer, enterNetwork, type Socket } from "./net.ts";
 
 const port = 7;
 
-class World {
+class TestNetwork {
   readonly schedule = new Schedule(1);
   readonly network = new Network(this.schedule);
   readonly client = new Machine(this.schedule, { name: "client" });
   readonly server = new Machine(this.schedule, { name: "server" });
-  readonly told: string[] = [];
+  readonly eventLog: string[] = [];
   /** The server's end of the connection. */
   accepted: Socket | undefined;
   socket: Socket | undefined;
@@ -22,56 +22,56 @@ class World {
     enterWorld(this.schedule);
     enterNetwork(this.network);
     this.network.ports.set(port, this.server);
-    this.client.begin();
-    this.server.begin();
+    this.client.startProcess();
+    this.server.startProcess();
   }
 
   listen(): void {
-    this.#at(this.server, () => {
+    this.#runOnMachine(this.server, () => {
       const server = createServer();
       server.on("connection", (socket: Socket) => {
         this.accepted = socket;
-        this.#listenTo("server", socket);
+        this.#logSocketEvents("server", socket);
       });
       server.listen({ port });
     });
   }
 
   dial(): void {
-    this.#at(this.client, () => {
+    this.#runOnMachine(this.client, () => {
       this.socket = connect({ port });
-      this.socket.on("connect", () => this.told.push("client: connected"));
-      this.#listenTo("client", this.socket);
+      this.socket.on("connect", () => this.eventLog.push("client: connected"));
+      this.#logSocketEvents("client", this.socket);
     });
   }
 
   send(text: string): void {
-    this.#at(this.client, () => void this.socket?.write(Buffer.from(text)));
+    this.#runOnMachine(this.client, () => void this.socket?.write(Buffer.from(text)));
   }
 
-  get received(): string {
-    return this.told.flatMap((line) => /^server: data (.*)$/.exec(line)?.[1] ?? []).join("");
+  get serverReceivedText(): string {
+    return this.eventLog.flatMap((line) => /^server: data (.*)$/.exec(line)?.[1] ?? []).join("");
   }
 
   async wait(ms: number): Promise<void> {
     await this.schedule.run(this.schedule.now + ms);
   }
 
-  #listenTo(who: string, socket: Socket): void {
-    socket.on("data", (bytes: Buffer) => this.told.push(`${who}: data ${bytes}`));
-    socket.on("error", (error: NodeJS.ErrnoException) => this.told.push(`${who}: ${error.code}`));
-    socket.on("close", () => this.told.push(`${who}: closed`));
+  #logSocketEvents(who: string, socket: Socket): void {
+    socket.on("data", (bytes: Buffer) => this.eventLog.push(`${who}: data ${bytes}`));
+    socket.on("error", (error: NodeJS.ErrnoException) => this.eventLog.push(`${who}: ${error.code}`));
+    socket.on("close", () => this.eventLog.push(`${who}: closed`));
   }
 
-  #at(machine: Machine, run: () => void): void {
+  #runOnMachine(machine: Machine, run: () => void): void {
     this.schedule.runOn(machine, 0, "input", run);
   }
 }
 
-let world: World;
+let world: TestNetwork;
 
 beforeEach(() => {
-  world = new World();
+  world = new TestNetwork();
 });
 
 afterEach(() => {
@@ -85,14 +85,14 @@ describe("the simulator's TCP sockets", () => {
     world.dial();
     for (let i = 0; i < 50; i++) world.send(`${i},`);
     await world.wait(100);
-    assert.equal(world.received, Array.from({ length: 50 }, (_, i) => `${i},`).join(""));
-    assert.ok(world.told.includes("client: connected"));
+    assert.equal(world.serverReceivedText, Array.from({ length: 50 }, (_, i) => `${i},`).join(""));
+    assert.ok(world.eventLog.includes("client: connected"));
   });
 
   test("connecting to a simulated port without a listener fails with ECONNREFUSED", async () => {
     world.dial();
     await world.wait(100);
-    assert.deepEqual(world.told, ["client: ECONNREFUSED", "client: closed"]);
+    assert.deepEqual(world.eventLog, ["client: ECONNREFUSED", "client: closed"]);
   });
 
   test("data sent over a cut link does not arrive until the link is healed", async () => {
@@ -102,10 +102,10 @@ describe("the simulator's TCP sockets", () => {
     world.network.cut(world.client, world.server);
     world.send("late");
     await world.wait(5_000);
-    assert.equal(world.received, "");
+    assert.equal(world.serverReceivedText, "");
     world.network.heal();
     await world.wait(1_000);
-    assert.equal(world.received, "late");
+    assert.equal(world.serverReceivedText, "late");
   });
 
   test("a client does not notice its server's power failure until it sends to the restarted machine, and gets ECONNRESET", async () => {
@@ -113,16 +113,16 @@ describe("the simulator's TCP sockets", () => {
     world.dial();
     await world.wait(10);
     world.server.hasPower = false;
-    world.network.ended(world.server);
-    world.server.end();
+    world.network.processEnded(world.server);
+    world.server.endProcess();
     await world.wait(1_000);
-    assert.ok(!world.told.includes("client: closed"), "silence");
+    assert.ok(!world.eventLog.includes("client: closed"), "silence");
     world.server.hasPower = true;
-    world.server.begin();
+    world.server.startProcess();
     world.send("is anybody there");
     await world.wait(1_000);
-    assert.deepEqual(world.told.slice(-2), ["client: ECONNRESET", "client: closed"]);
-    assert.equal(world.received, "");
+    assert.deepEqual(world.eventLog.slice(-2), ["client: ECONNRESET", "client: closed"]);
+    assert.equal(world.serverReceivedText, "");
   });
 
   test("TCP keep-alive closes an idle connection once the peer's machine is back from a power failure", async () => {
@@ -131,13 +131,13 @@ describe("the simulator's TCP sockets", () => {
     await world.wait(10);
     world.socket?.setKeepAlive(true, 1_000);
     world.server.hasPower = false;
-    world.network.ended(world.server);
-    world.server.end();
+    world.network.processEnded(world.server);
+    world.server.endProcess();
     await world.wait(2_500);
-    assert.ok(!world.told.includes("client: closed"), "silence");
+    assert.ok(!world.eventLog.includes("client: closed"), "silence");
     world.server.hasPower = true;
     await world.wait(2_500);
-    assert.ok(world.told.includes("client: closed"));
+    assert.ok(world.eventLog.includes("client: closed"));
   });
 
   test("sending on a connection that the peer closed during a network cut fails with ECONNRESET", async () => {
@@ -148,10 +148,10 @@ describe("the simulator's TCP sockets", () => {
     world.network.cut(world.client, world.server);
     await world.wait(2_000);
     world.network.heal();
-    assert.deepEqual(world.told.slice(-2), ["server: ETIMEDOUT", "server: closed"]);
+    assert.deepEqual(world.eventLog.slice(-2), ["server: ETIMEDOUT", "server: closed"]);
     world.send("is anybody there");
     await world.wait(1_000);
-    assert.deepEqual(world.told.slice(-2), ["client: ECONNRESET", "client: closed"]);
+    assert.deepEqual(world.eventLog.slice(-2), ["client: ECONNRESET", "client: closed"]);
   });
 
   test("a connection to a paused server is accepted, and its data is delivered when the server resumes", async () => {
@@ -161,10 +161,10 @@ describe("the simulator's TCP sockets", () => {
     world.dial();
     world.send("hello");
     await world.wait(1_000);
-    assert.deepEqual(world.told, ["client: connected"]);
+    assert.deepEqual(world.eventLog, ["client: connected"]);
     world.server.resume();
     await world.wait(10);
-    assert.equal(world.received, "hello");
+    assert.equal(world.serverReceivedText, "hello");
   });
 
   test("a socket's `writableLength` counts the backlog while the receiver is paused, and returns to 0 when it resumes", async () => {

@@ -29,7 +29,7 @@ const keepAliveProbes = 10;
 /** The cluster name of all processes in a simulated world. */
 export const simulatedCluster = "simulated";
 
-function failure(code: string, message: string): Error {
+function socketError(code: string, message: string): Error {
   return Object.assign(new Error(`${message} ${code}`), { code });
 }
 
@@ -39,9 +39,9 @@ export class Socket extends EventEmitter {
   readonly #generation: number;
   #channel: Channel;
   #peer: Socket | undefined;
-  #bytesUnderWay = 0;
+  #bytesInFlight = 0;
   /** Whether the socket carries Raft messages, which may be lost; unknown before the first write. */
-  #raft: boolean | undefined;
+  #carriesRaft: boolean | undefined;
   destroyed = false;
   allowHalfOpen = false;
 
@@ -51,11 +51,11 @@ export class Socket extends EventEmitter {
     this.#network = currentNetwork();
     this.#generation = machine.generation;
     this.#channel = new Channel(machine, to);
-    this.#network.attach(machine, this);
+    this.#network.addExitListener(machine, this);
   }
 
   get writableLength(): number {
-    return Math.max(0, this.#bytesUnderWay - socketBufferBytes);
+    return Math.max(0, this.#bytesInFlight - socketBufferBytes);
   }
 
   /**
@@ -85,7 +85,8 @@ export class Socket extends EventEmitter {
         if (!reached) unanswered++;
         else if (peer?.isForgotten === true) return this.#reset();
         else unanswered = 0;
-        if (unanswered === keepAliveProbes) this.#here(() => this.#finish(failure("ETIMEDOUT", "read")));
+        if (unanswered === keepAliveProbes)
+          this.#runIfOpen(() => this.#closeLocally(socketError("ETIMEDOUT", "read")));
         else probe();
       });
     };
@@ -102,8 +103,8 @@ export class Socket extends EventEmitter {
     if (this.destroyed) return false;
     const sent = Buffer.from(bytes);
     this.machine.schedule.addToHash(sent.length);
-    this.#raft ??= this.#isRaft(sent);
-    if (this.#raft && sent[4] !== helloFrame.kind) this.#sendFrames(sent);
+    this.#carriesRaft ??= this.#isRaftConnection(sent);
+    if (this.#carriesRaft && sent[4] !== helloFrame.kind) this.#sendFrames(sent);
     else this.#send(sent);
     return this.writableLength === 0;
   }
@@ -115,10 +116,10 @@ export class Socket extends EventEmitter {
 
   destroy(error?: Error): this {
     if (this.destroyed) return this;
-    this.#finish(error);
+    this.#closeLocally(error);
     // Sometimes send a TCP reset instead of an orderly close, as a kernel does when a socket with unread data is
     // closed.
-    this.#tellPeer(this.machine.schedule.chance(0.2) ? "at once" : undefined);
+    this.#notifyPeerOfClose(this.machine.schedule.chance(0.2) ? "at once" : undefined);
     return this;
   }
 
@@ -128,7 +129,7 @@ export class Socket extends EventEmitter {
     this.destroyed = true;
     const { schedule, hasPower } = this.machine;
     // A machine without power sends no close. Its peer notices only by sending after this machine has restarted.
-    if (hasPower) this.#tellPeer(schedule.chance(0.3) ? "at once" : undefined);
+    if (hasPower) this.#notifyPeerOfClose(schedule.chance(0.3) ? "at once" : undefined);
   }
 
   /** Connect to a port. The operating system accepts the connection even if the process is paused. */
@@ -139,7 +140,7 @@ export class Socket extends EventEmitter {
       const server = this.#network.listening.get(port)?.server;
       const back = new Channel(to, this.machine);
       if (!(server instanceof Server) || server.isFull) {
-        this.#network.carry(back, () => this.#refused(port));
+        this.#network.carry(back, () => this.#failWithRefused(port));
         return;
       }
       const accepted = new Socket(to, this.machine);
@@ -147,20 +148,20 @@ export class Socket extends EventEmitter {
       this.#peer = accepted;
       server.accept(accepted);
       this.#network.carry(accepted.#channel, () => {
-        this.#here(() => this.emit("connect"));
+        this.#runIfOpen(() => this.emit("connect"));
       });
     });
   }
 
-  #refused(port: number): void {
-    this.#here(() => this.#finish(failure("ECONNREFUSED", `connect ${port}`)));
+  #failWithRefused(port: number): void {
+    this.#runIfOpen(() => this.#closeLocally(socketError("ECONNREFUSED", `connect ${port}`)));
   }
 
   /** Closes this end of the connection. Its "error" and "close" events are emitted asynchronously, as in Node. */
-  #finish(error: Error | undefined): void {
+  #closeLocally(error: Error | undefined): void {
     if (this.destroyed) return;
     this.destroyed = true;
-    this.#network.detach(this.machine, this);
+    this.#network.removeExitListener(this.machine, this);
     const close = (): void => {
       if (error !== undefined) this.emit("error", error);
       this.emit("close", error !== undefined);
@@ -168,11 +169,13 @@ export class Socket extends EventEmitter {
     this.machine.schedule.runOn(this.machine, 0, "input", close, this);
   }
 
-  #tellPeer(how: "at once" | undefined): void {
+  #notifyPeerOfClose(how: "at once" | undefined): void {
     const arrive = (): void => {
       const peer = this.#peer;
       if (peer === undefined) return;
-      peer.#here(() => peer.#finish(how === undefined ? undefined : failure("ECONNRESET", "read")));
+      peer.#runIfOpen(() =>
+        peer.#closeLocally(how === undefined ? undefined : socketError("ECONNRESET", "read")),
+      );
     };
     // Earlier data arrives first, unless a reset overtakes and discards it.
     if (how === "at once") this.#network.carryUnordered(this.#channel, arrive);
@@ -183,7 +186,7 @@ export class Socket extends EventEmitter {
    * Schedules `run` as an event of this socket's machine. It is dropped if the process has ended, or the socket is
    * closed by then.
    */
-  #here(run: () => void): void {
+  #runIfOpen(run: () => void): void {
     const { machine } = this;
     if (machine.generation !== this.#generation || this.destroyed) return;
     const runUnlessClosed = (): void => {
@@ -202,29 +205,33 @@ export class Socket extends EventEmitter {
   }
 
   #sendWhole(bytes: Buffer): void {
-    this.#bytesUnderWay += bytes.length;
-    this.#network.carry(this.#channel, () => this.#arrived(bytes), { kind: "bytes", bytes, socket: this });
+    this.#bytesInFlight += bytes.length;
+    this.#network.carry(this.#channel, () => this.#deliverToPeer(bytes), {
+      kind: "bytes",
+      bytes,
+      socket: this,
+    });
   }
 
-  #arrived(bytes: Buffer): void {
+  #deliverToPeer(bytes: Buffer): void {
     const peer = this.#peer;
     if (peer === undefined) return;
     if (peer.isForgotten) {
       if (peer.machine.hasPower) this.#network.carry(peer.#channel, () => this.#reset());
       return;
     }
-    peer.#here(() => {
-      this.#bytesUnderWay -= bytes.length;
+    peer.#runIfOpen(() => {
+      this.#bytesInFlight -= bytes.length;
       peer.emit("data", bytes);
     });
   }
 
   #reset(): void {
-    this.#here(() => this.#finish(failure("ECONNRESET", "read")));
+    this.#runIfOpen(() => this.#closeLocally(socketError("ECONNRESET", "read")));
   }
 
-  #isRaft(bytes: Buffer): boolean {
-    if (bytes[4] !== helloFrame.kind) return this.#peer !== undefined && this.#peer.#raft === true;
+  #isRaftConnection(bytes: Buffer): boolean {
+    if (bytes[4] !== helloFrame.kind) return this.#peer !== undefined && this.#peer.#carriesRaft === true;
     const hello = new ByteReader(bytes, frameHeaderBytes, frameHeaderBytes + bytes.readUInt32LE(0));
     return readHello(hello, simulatedCluster).role === "order";
   }
@@ -243,8 +250,8 @@ export class Socket extends EventEmitter {
       assert(end <= bytes.length, "whole frames are written at once");
       const frame = bytes.subarray(at, end);
       at = end;
-      const times = this.#network.carryLossy(this.#channel, () => this.#arrived(frame));
-      this.#bytesUnderWay += times * frame.length;
+      const times = this.#network.carryLossy(this.#channel, () => this.#deliverToPeer(frame));
+      this.#bytesInFlight += times * frame.length;
     }
   }
 }
@@ -253,9 +260,9 @@ export class Server extends EventEmitter {
   readonly #machine: Machine;
   readonly #network: Network;
   #port = 0;
-  #open = 0;
+  #openConnections = 0;
   #closing = false;
-  #closed: (() => void) | undefined;
+  #onClosed: (() => void) | undefined;
   maxConnections = Number.POSITIVE_INFINITY;
 
   constructor() {
@@ -265,7 +272,7 @@ export class Server extends EventEmitter {
   }
 
   get isFull(): boolean {
-    return this.#open >= this.maxConnections;
+    return this.#openConnections >= this.maxConnections;
   }
 
   listen({ port }: { readonly port: number }, listening?: () => void): this {
@@ -273,7 +280,7 @@ export class Server extends EventEmitter {
     const taken = !this.#network.listen(port, this.#machine, this);
     this.#port = port;
     schedule.runOn(this.#machine, 0, "input", () => {
-      if (taken) this.emit("error", failure("EADDRINUSE", `listen ${port}`));
+      if (taken) this.emit("error", socketError("EADDRINUSE", `listen ${port}`));
       else listening?.();
     });
     return this;
@@ -285,17 +292,17 @@ export class Server extends EventEmitter {
 
   close(closed?: () => void): this {
     this.#network.unlisten(this.#port, this);
-    this.#closed = closed;
+    this.#onClosed = closed;
     this.#closing = true;
-    this.#left();
+    this.#finishCloseIfIdle();
     return this;
   }
 
   accept(socket: Socket): void {
-    this.#open++;
+    this.#openConnections++;
     socket.once("close", () => {
-      this.#open--;
-      this.#left();
+      this.#openConnections--;
+      this.#finishCloseIfIdle();
     });
     const accept = (): void => {
       if (this.#closing) socket.destroy();
@@ -305,10 +312,10 @@ export class Server extends EventEmitter {
   }
 
   /** Calls the callback of `close` once the server is closing and its last connection has ended. */
-  #left(): void {
-    const closed = this.#closed;
-    if (!this.#closing || this.#open > 0 || closed === undefined) return;
-    this.#closed = undefined;
+  #finishCloseIfIdle(): void {
+    const closed = this.#onClosed;
+    if (!this.#closing || this.#openConnections > 0 || closed === undefined) return;
+    this.#onClosed = undefined;
     this.#machine.schedule.runOn(this.#machine, 0, "input", closed);
   }
 }

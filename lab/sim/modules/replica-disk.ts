@@ -66,7 +66,7 @@ export function markDamaged(directory: string, { message }: StoreDamage): void {
 }
 
 export const quarantineFiles = (directory: string, { message }: StoreDamage): QuarantinedFile | undefined =>
-  diskOf(directory).store.setAside(message);
+  diskOf(directory).store.quarantine(message);
 
 export const setStoreAside = (directory: string): QuarantinedFile | undefined =>
   quarantineFiles(directory, new StoreDamage("it was set aside by request"));

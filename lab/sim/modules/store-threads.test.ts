@@ -12,12 +12,16 @@ await import("../hooks.ts");
 const {
   assertSameOrders,
   assertSameState,
-  describeStore,
+  describeStoreConformance: describeStore,
   sortedState: sorted,
 } = await import("../../../src/storage/store/conformance.test-support.ts");
-const { copyRange, describeCopying } = await import("../../../src/storage/store/copying.test-support.ts");
+const { copyNextRange: copyRange, describeCopying } = await import(
+  "../../../src/storage/store/copying.test-support.ts"
+);
 const { openMemoryStore } = await import("../../../src/storage/store/memory-store.ts");
-const { appendRange, sampleRows } = await import("../../../src/storage/store/sample-entries.test-support.ts");
+const { appendEntryRange: appendRange, sampleRows } = await import(
+  "../../../src/storage/store/sample-entries.test-support.ts"
+);
 const { openSqliteStore } = await import("../../../src/storage/sqlite/open-sqlite-store.ts");
 const { OneMachine } = await import("../machines/one-machine.test-support.ts");
 const { StoreDamage } = await import("../machines/store-file.ts");
@@ -25,7 +29,7 @@ const { StoreDamage } = await import("../machines/store-file.ts");
 /** A machine with a store, for one test. */
 class StoreMachine extends OneMachine {
   readonly failures: OperatingFailure[] = [];
-  readonly fullness: boolean[] = [];
+  readonly diskFullReports: boolean[] = [];
 
   open(options: Partial<SqliteStoreOptions> = {}) {
     return this.run(() =>
@@ -34,18 +38,18 @@ class StoreMachine extends OneMachine {
         identity: { cluster: "sample", replica: 1 },
         create: false,
         onFatal: (failure) => this.failures.push(failure),
-        onFull: (full) => this.fullness.push(full),
+        onFull: (full) => this.diskFullReports.push(full),
         ...options,
       }),
     );
   }
 
-  async store(): Promise<Store & { readonly full: boolean }> {
+  async openStore(): Promise<Store & { readonly full: boolean }> {
     return (await this.open()).store;
   }
 }
 
-const fails = (code: string, message: RegExp) => (error: unknown) => {
+const isFailureMatching = (code: string, message: RegExp) => (error: unknown) => {
   assert.ok(error instanceof OperatingFailure, String(error));
   assert.equal(error.code, code);
   assert.match(error.message, message);
@@ -53,16 +57,16 @@ const fails = (code: string, message: RegExp) => (error: unknown) => {
 };
 
 let machine: StoreMachine;
-const subject = {
+const storeUnderTest = {
   open: () => {
     machine = new StoreMachine();
-    return machine.store();
+    return machine.openStore();
   },
-  reopen: () => machine.store(),
+  reopen: () => machine.openStore(),
   close: async () => machine.crash(),
 };
-describeStore("simulated", subject);
-describeCopying("simulated", subject);
+describeStore("simulated", storeUnderTest);
+describeCopying("simulated", storeUnderTest);
 
 describe("a store on a simulated disk", () => {
   beforeEach(() => {
@@ -70,7 +74,7 @@ describe("a store on a simulated disk", () => {
   });
 
   async function fill(entries = 50): Promise<void> {
-    const store = await machine.store();
+    const store = await machine.openStore();
     appendRange(sampleRows(), 0, entries, [store]);
     await store.close();
   }
@@ -83,7 +87,7 @@ describe("a store on a simulated disk", () => {
       const random = seededRandom(seed + 500);
       let flushed = 0;
       for (let boot = 0; boot < 4; boot++) {
-        const store = await machine.store();
+        const store = await machine.openStore();
         const { index, state } = await store.load();
         assert.ok(index >= flushed, `seed ${seed}: ${index} is loaded, ${flushed} had been flushed`);
         if (index > flushed) kept++;
@@ -93,10 +97,10 @@ describe("a store on a simulated disk", () => {
         assert.deepEqual(sorted(state), sorted((await model.load()).state));
         appendRange(entries, index, index + 20, [store]);
         if (random() < 0.5) void store.flush().catch(() => {});
-        await machine.pass(random() * 4);
+        await machine.advanceTime(random() * 4);
         appendRange(entries, index + 20, index + 40, [store]);
         void store.flush().catch(() => {});
-        await machine.pass(random() * 4);
+        await machine.advanceTime(random() * 4);
         flushed = store.flushed;
         if (flushed < index + 40) lost++;
         machine.crash(random() < 0.5 ? "die" : "losePower");
@@ -110,7 +114,7 @@ describe("a store on a simulated disk", () => {
     appendRange(sampleRows(), 0, 300, [source]);
     const snapshot = await source.openSnapshot();
     for (let boot = 0; ; boot++) {
-      const store = await machine.store();
+      const store = await machine.openStore();
       assert.equal((await store.load()).copying, boot > 0);
       const copy = await store.beginCopy();
       let resolved = copy.progress;
@@ -122,26 +126,26 @@ describe("a store on a simulated disk", () => {
         await copy.install(snapshot.index, snapshot.term, snapshot.state);
         isDone = true;
       })();
-      await Promise.race([copying, machine.pass(2 + 2 * boot)]);
+      await Promise.race([copying, machine.advanceTime(2 + 2 * boot)]);
       if (isDone) {
         assert.ok(boot > 2, `it broke off ${boot} times`);
         assert.equal(store.flushed, 300);
         machine.crash();
-        await assertSameState(await machine.store(), source);
+        await assertSameState(await machine.openStore(), source);
         return;
       }
       machine.crash("losePower");
-      const { orders, answers } = (await (await machine.store()).beginCopy()).progress;
+      const { orders, answers } = (await (await machine.openStore()).beginCopy()).progress;
       assert.ok(orders >= resolved.orders && answers >= resolved.answers);
       machine.crash();
     }
   });
 
   it("a store cannot be opened a second time until the process that has it open ends", async () => {
-    await machine.store();
-    await assert.rejects(machine.open(), fails("wrong-data", /in use by another process/));
+    await machine.openStore();
+    await assert.rejects(machine.open(), isFailureMatching("wrong-data", /in use by another process/));
     machine.crash();
-    await machine.store();
+    await machine.openStore();
   });
 
   it("opening a damaged store quarantines its file, and later opens keep reporting that while the new store is still empty", async () => {
@@ -158,7 +162,7 @@ describe("a store on a simulated disk", () => {
 
   it("a read that finds a damaged database fails the store, and the next start quarantines the file", async () => {
     await fill();
-    const store = await machine.store();
+    const store = await machine.openStore();
     machine.disk.store.corrupt();
     await assert.rejects(store.order(orderNumber(1)), (error) => error instanceof StoreDamage);
     assert.equal(machine.failures.length, 1);
@@ -178,24 +182,30 @@ describe("a store on a simulated disk", () => {
   it("the store refuses to open for another replica, or to be created anew if it already has a state", async () => {
     await fill();
     const other = { cluster: "sample", replica: 2 };
-    await assert.rejects(machine.open({ identity: other }), fails("wrong-data", /belongs to replica 1/));
-    await assert.rejects(machine.open({ create: true }), fails("wrong-data", /already contains a market/));
-    assert.equal((await machine.store()).flushed, 50);
+    await assert.rejects(
+      machine.open({ identity: other }),
+      isFailureMatching("wrong-data", /belongs to replica 1/),
+    );
+    await assert.rejects(
+      machine.open({ create: true }),
+      isFailureMatching("wrong-data", /already contains a market/),
+    );
+    assert.equal((await machine.openStore()).flushed, 50);
   });
 
   it("a failed transaction is fatal to the store: it reports the failure, and rejects pending calls", async () => {
-    const store = await machine.store();
+    const store = await machine.openStore();
     machine.disk.store.failsToWrite = true;
     appendRange(sampleRows(), 0, 2, [store]);
-    await assert.rejects(store.flush(), fails("storage", /disk I\/O error/));
-    await assert.rejects(store.waitForCapacity(), fails("storage", /disk I\/O error/));
+    await assert.rejects(store.flush(), isFailureMatching("storage", /disk I\/O error/));
+    await assert.rejects(store.waitForCapacity(), isFailureMatching("storage", /disk I\/O error/));
     assert.equal(machine.failures.length, 1);
     machine.crash();
-    assert.equal((await machine.store()).flushed, 0);
+    assert.equal((await machine.openStore()).flushed, 0);
   });
 
   it("on a full disk, the store keeps answering reads, and writes all pending changes once there is space", async () => {
-    const store = await machine.store();
+    const store = await machine.openStore();
     const model = openMemoryStore();
     const entries = sampleRows();
     appendRange(entries, 0, 20, [store, model]);
@@ -203,42 +213,42 @@ describe("a store on a simulated disk", () => {
     machine.disk.store.full = true;
     appendRange(entries, 20, 300, [store, model]);
     const flushed = store.flush();
-    await machine.pass(600);
+    await machine.advanceTime(600);
     assert.equal(store.full, true);
     assert.equal(store.flushed, 20);
     await assertSameOrders(store, model);
     machine.disk.recover();
     await flushed;
     assert.equal(store.full, false);
-    assert.deepEqual(machine.fullness, [true, false]);
+    assert.deepEqual(machine.diskFullReports, [true, false]);
     await assertSameState(store, model);
   });
 
   it("closing the store on a full disk succeeds, and discards only the changes that were not flushed", async () => {
     for (const isKnown of [true, false]) {
       machine = new StoreMachine(4);
-      const store = await machine.store();
+      const store = await machine.openStore();
       const entries = sampleRows();
       appendRange(entries, 0, 20, [store]);
       await store.flush();
       machine.disk.store.full = true;
       appendRange(entries, 20, 60, [store]);
-      if (isKnown) await machine.pass(500);
+      if (isKnown) await machine.advanceTime(500);
       assert.equal(store.full, isKnown);
       await store.close();
       machine.disk.recover();
-      assert.equal((await machine.store()).flushed, 20);
+      assert.equal((await machine.openStore()).flushed, 20);
       assert.deepEqual(machine.failures, []);
     }
   });
 
   it("creating a store on a full disk waits until there is space", async () => {
     machine.disk.store.full = true;
-    const opening = machine.store();
-    await machine.pass(2_000);
-    assert.deepEqual(machine.fullness, [true]);
+    const opening = machine.openStore();
+    await machine.advanceTime(2_000);
+    assert.deepEqual(machine.diskFullReports, [true]);
     machine.disk.recover();
     assert.equal((await opening).flushed, 0);
-    assert.deepEqual(machine.fullness, [true, false]);
+    assert.deepEqual(machine.diskFullReports, [true, false]);
   });
 });

@@ -13,11 +13,11 @@ import { OperatingFailure } from "../../../src/lib/failure.ts";
 import type { Hash128 } from "../../../src/lib/hash128.ts";
 import type { OrderNumber, Position } from "../../../src/lib/units.ts";
 import type { RowChanges } from "../../../src/market/state/state.ts";
-import { allTablesWith } from "../../../src/market/state/state.ts";
+import { buildTableFields } from "../../../src/market/state/state.ts";
 import { itemsTable, orderRow } from "../../../src/market/tables/rows.ts";
 import { rowsIn } from "../../../src/market/tables/table.ts";
-import type { Call, ThreadReport } from "../../../src/storage/sqlite/file/thread-messages.ts";
-import type { Queries, SnapshotPart } from "../../../src/storage/sqlite/queries.ts";
+import type { ThreadCall, ThreadReport } from "../../../src/storage/sqlite/file/thread-messages.ts";
+import type { ReaderQueries, SnapshotPart } from "../../../src/storage/sqlite/queries.ts";
 import type { ReaderOptions } from "../../../src/storage/sqlite/reader-worker.ts";
 import { hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
 import type { SealedGroup } from "../../../src/storage/sqlite/tables/entry-group.ts";
@@ -29,7 +29,7 @@ import { StoreDamage, type StoreFile } from "../machines/store-file.ts";
 import { diskOf } from "./replica-disk.ts";
 
 /** Maps a thread's functions to versions that may return a promise, as the simulated ones do. */
-type Asynchronous<Calls extends Readonly<Record<keyof Calls, (...args: never[]) => unknown>>> = {
+type MaybeAsyncCalls<Calls extends Readonly<Record<keyof Calls, (...args: never[]) => unknown>>> = {
   readonly [Name in keyof Calls]: (
     ...args: Parameters<Calls[Name]>
   ) => ReturnType<Calls[Name]> | Promise<ReturnType<Calls[Name]>>;
@@ -52,7 +52,7 @@ class SimulatedThread extends EventEmitter {
   /** How long the writer thread waits before it retries on a full disk. It is `undefined` for a reader thread. */
   readonly #retryMs: number | undefined;
   /** The queued calls. The first one is in progress. */
-  readonly #messages: (Call | "close")[] = [];
+  readonly #messages: (ThreadCall | "close")[] = [];
   #isFull = false;
 
   constructor(file: StoreFile, calls: object, retryMs: number | undefined) {
@@ -64,29 +64,29 @@ class SimulatedThread extends EventEmitter {
     if (retryMs !== undefined) file.endTransaction = () => this.#endTransaction();
   }
 
-  postMessage(message: Call | "close"): void {
-    if (this.#messages.push(message) === 1) this.#begin();
+  postMessage(message: ThreadCall | "close"): void {
+    if (this.#messages.push(message) === 1) this.#startNextCall();
   }
 
-  #begin(): void {
+  #startNextCall(): void {
     const [message] = this.#messages;
     if (message === undefined) return;
     const { times } = this.#file;
-    if (message === "close") times.quick(() => this.emit("exit"));
-    else if (this.#retryMs === undefined) times.quick(this.#execute);
-    else times.sync(this.#execute, bytesOf(message.args) * msPerByte);
+    if (message === "close") times.afterQuickCall(() => this.emit("exit"));
+    else if (this.#retryMs === undefined) times.afterQuickCall(this.#execute);
+    else times.sync(this.#execute, countPayloadBytes(message.args) * msPerByte);
   }
 
   readonly #execute = (): void => void this.#executeFirst();
 
   async #executeFirst(): Promise<void> {
-    const { id, name, args } = this.#messages[0] as Call;
+    const { id, name, args } = this.#messages[0] as ThreadCall;
     try {
-      this.#check();
-      if (this.#mustWait(name)) return;
+      this.#throwIfFileFaulty();
+      if (this.#waitIfDiskFull(name)) return;
       const result = await this.#calls[name]?.(...(args as never[]));
       this.#messages.shift();
-      this.#begin();
+      this.#startNextCall();
       this.#report({ kind: "result", id, result });
     } catch (error) {
       assert(error instanceof OperatingFailure, () => String(error));
@@ -96,7 +96,7 @@ class SimulatedThread extends EventEmitter {
     }
   }
 
-  #check(): void {
+  #throwIfFileFaulty(): void {
     const { damage, rows, path, failsToWrite } = this.#file;
     // Damage counts only if this thread still uses the current file. If the file was deleted since, `rows` belongs to
     // its replacement.
@@ -109,7 +109,7 @@ class SimulatedThread extends EventEmitter {
    * Returns true if the writer cannot execute the call because the disk is full. It then retries later or, if a close
    * is queued, exits: the unwritten changes are still in the log.
    */
-  #mustWait(name: string): boolean {
+  #waitIfDiskFull(name: string): boolean {
     if (this.#retryMs === undefined) return false;
     const isFull = this.#file.full && (name !== "open" || this.#file.owner === undefined);
     if (isFull !== this.#isFull) this.#report({ kind: "full", full: isFull });
@@ -133,14 +133,14 @@ class SimulatedThread extends EventEmitter {
   }
 }
 
-function bytesOf(args: readonly unknown[]): number {
+function countPayloadBytes(args: readonly unknown[]): number {
   const values = args.flatMap((arg) =>
     typeof arg === "object" && arg !== null ? [arg, ...Object.values(arg)] : [],
   );
   return values.reduce((sum: number, value) => sum + (value instanceof Uint8Array ? value.length : 0), 0);
 }
 
-function writerCalls(file: StoreFile, { identity, create }: WriterOptions): Asynchronous<WriterCalls> {
+function writerCalls(file: StoreFile, { identity, create }: WriterOptions): MaybeAsyncCalls<WriterCalls> {
   const { rows } = file;
   let copy: IncomingCopy | undefined;
   const copyStep = async (step: (copy: IncomingCopy) => Promise<void>): Promise<CopyStep> => {
@@ -159,22 +159,22 @@ function writerCalls(file: StoreFile, { identity, create }: WriterOptions): Asyn
       const { cluster, replica } = file.owner;
       const { index, state, copying } = await rows.load();
       if (cluster !== identity.cluster || replica !== identity.replica)
-        throw wrongData(`${file.path} belongs to replica ${replica} of cluster ${cluster}`);
-      if (create && index > 0) throw wrongData(`${file.path} already contains a market`);
+        throw wrongDataFailure(`${file.path} belongs to replica ${replica} of cluster ${cluster}`);
+      if (create && index > 0) throw wrongDataFailure(`${file.path} already contains a market`);
       return {
         index,
         size: { items: state?.items.length ?? 0, otherRows: 0 },
         copying,
       };
     },
-    write: (group) => rows.append(group.state.index, group.state.term, changesOf(group)),
+    write: (group) => rows.append(group.state.index, group.state.term, decodeRowChanges(group)),
     beginCopy: async () => {
       copy = await rows.beginCopy();
       return { progress: copy.progress, refused: undefined };
     },
     addRows: (table, range) => copyStep((begun) => begun.add(table, range)),
     install: ({ index, term, tables, state }) => {
-      const decoded = allTablesWith(schema, ({ name, row }) =>
+      const decoded = buildTableFields(schema, ({ name, row }) =>
         (tables[name] ?? []).flatMap((range) => [...decodeRange(range, row.read)]),
       );
       return copyStep((begun) => begun.install(index, term, { ...state, ...decoded }));
@@ -182,9 +182,9 @@ function writerCalls(file: StoreFile, { identity, create }: WriterOptions): Asyn
   };
 }
 
-const wrongData = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
+const wrongDataFailure = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
 
-function changesOf(group: SealedGroup): RowChanges {
+function decodeRowChanges(group: SealedGroup): RowChanges {
   const { state, cancellations, journal, tables } = group;
   const { counters, definition } = state;
   return {
@@ -205,7 +205,7 @@ function decodeAll<Row>(bytes: Uint8Array, read: (reader: ByteReader) => Row): R
   return rows;
 }
 
-function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
+function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
   let snapshot: Snapshot | undefined;
   let unsent: SnapshotPart[] = [];
   return {
@@ -225,7 +225,7 @@ function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
     revenue: (bounds) => rows.revenue(bounds),
     journalRows: async (positions) => [...(await rows.journalRows(positions as readonly Position[]))],
     answers: async (keys) => {
-      const answers = await rows.answers(hashesIn(keys));
+      const answers = await rows.answers(decodeHashes(keys));
       return answers.flatMap((answer, place) => (answer === undefined ? [] : [[place, answer] as const]));
     },
     keysAfter: (after) => {
@@ -252,7 +252,7 @@ function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
 /**
  * Decodes concatenated 128-bit hashes of idempotency keys. Each takes 16 bytes, with the most significant byte first.
  */
-function hashesIn(keys: Uint8Array): Hash128[] {
+function decodeHashes(keys: Uint8Array): Hash128[] {
   const view = new DataView(keys.buffer, keys.byteOffset, keys.byteLength);
   return Array.from({ length: keys.length / 16 }, (_, i): Hash128 => {
     const word = (at: number): number => view.getUint32(16 * i + at);

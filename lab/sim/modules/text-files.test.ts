@@ -10,23 +10,23 @@ afterEach(() => {
   removeTextFiles();
 });
 
-function begin(): { schedule: Schedule; machine: Machine } {
+function startMachine(): { schedule: Schedule; machine: Machine } {
   const schedule = new Schedule(1);
   enterWorld(schedule);
   const machine = new Machine(schedule, { name: "one" });
-  machine.begin();
+  machine.startProcess();
   return { schedule, machine };
 }
 
 test("a simulated text file is still readable after the process that wrote it has ended", async () => {
-  const { schedule, machine } = begin();
+  const { schedule, machine } = startMachine();
   let read: string | undefined;
   schedule.runOn(machine, 0, "input", () => {
     void writeFile("/one/log", "a\n").then(() => appendFile("/one/log", "b\n"));
   });
   await schedule.run(10);
-  machine.end();
-  machine.begin();
+  machine.endProcess();
+  machine.startProcess();
   schedule.runOn(machine, 0, "input", () => {
     void readFile("/one/log").then((text) => {
       read = text;
@@ -38,18 +38,18 @@ test("a simulated text file is still readable after the process that wrote it ha
 });
 
 test("a write to a simulated text file is lost if its process is killed right after the call", async () => {
-  const { schedule, machine } = begin();
+  const { schedule, machine } = startMachine();
   schedule.runOn(machine, 0, "input", () => {
     void writeFile("/one/log", "a\n");
   });
   await schedule.run(0);
-  machine.end();
+  machine.endProcess();
   await schedule.run(10);
   assert.equal(textAt("/one/log"), undefined);
 });
 
 test("reading a simulated text file that was never written fails with ENOENT", async () => {
-  const { schedule, machine } = begin();
+  const { schedule, machine } = startMachine();
   let code: unknown;
   schedule.runOn(machine, 0, "input", () => {
     readFile("/one/none").catch((error: NodeJS.ErrnoException) => {

@@ -6,43 +6,43 @@
 import { currentMachine, currentSchedule } from "./clock.ts";
 
 /** All files of the simulated world, of which there is only one at a time. */
-const texts = new Map<string, string>();
+const fileContents = new Map<string, string>();
 
 /** Called when a simulated world ends. */
 export function removeTextFiles(): void {
-  texts.clear();
+  fileContents.clear();
 }
 
 export function removeTextFile(path: string): void {
-  texts.delete(path);
+  fileContents.delete(path);
 }
 
 /**
  * Returns a simulated file's content at once, for the simulator's checks, or `undefined` if the file does not exist.
  */
 export function textAt(path: string): string | undefined {
-  return texts.get(path);
+  return fileContents.get(path);
 }
 
-const halfCallMsMax = 0.15;
+const ioDelayMsMax = 0.15;
 
 /** Waits for a short random time. The promise never resolves if the calling process ends meanwhile. */
 function simulateDelay(): Promise<void> {
   const machine = currentMachine();
   const schedule = currentSchedule();
   return new Promise((resolve) => {
-    schedule.runOn(machine, schedule.random() * halfCallMsMax, "input", resolve);
+    schedule.runOn(machine, schedule.random() * ioDelayMsMax, "input", resolve);
   });
 }
 
 async function write(path: string, textOf: () => string): Promise<void> {
   await simulateDelay();
-  texts.set(path, textOf());
+  fileContents.set(path, textOf());
   await simulateDelay();
 }
 
 export function appendFile(path: string, text: string): Promise<void> {
-  return write(path, () => (texts.get(path) ?? "") + text);
+  return write(path, () => (fileContents.get(path) ?? "") + text);
 }
 
 export function writeFile(path: string, text: string): Promise<void> {
@@ -51,7 +51,7 @@ export function writeFile(path: string, text: string): Promise<void> {
 
 export async function readFile(path: string): Promise<string> {
   await simulateDelay();
-  const text = texts.get(path);
+  const text = fileContents.get(path);
   if (text === undefined) throw Object.assign(new Error(`there is no file ${path}`), { code: "ENOENT" });
   return text;
 }

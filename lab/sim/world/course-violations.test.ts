@@ -9,21 +9,25 @@ const initial = [
 ];
 const header = { complete: true, positions: false, initial } as const;
 
-let time = 0;
-const after = () => ({ start: ++time, end: ++time });
-const buy = (item: string, quantity: number, number: number): Operation => {
-  return { client: 1, op: "order", ...after(), item, side: "buy", quantity, status: 200, number };
+let lastTimestamp = 0;
+const nextInterval = () => ({ start: ++lastTimestamp, end: ++lastTimestamp });
+const buyOperation = (item: string, quantity: number, number: number): Operation => {
+  return { client: 1, op: "order", ...nextInterval(), item, side: "buy", quantity, status: 200, number };
 };
-const read = (item: string, quantity: number, volume: number): Operation => {
-  return { client: 2, op: "read", ...after(), item, status: 200, value: { quantity, volume } };
+const readOperation = (item: string, quantity: number, volume: number): Operation => {
+  return { client: 2, op: "read", ...nextInterval(), item, status: 200, value: { quantity, volume } };
 };
-const query = (number: number, found?: { item: string; quantity: number }): Operation => {
+const queryOperation = (number: number, found?: { item: string; quantity: number }): Operation => {
   const side = found && ({ side: "buy" } as const);
-  return { client: 1, op: "query", ...after(), number, status: found ? 200 : 404, ...found, ...side };
+  return { client: 1, op: "query", ...nextInterval(), number, status: found ? 200 : 404, ...found, ...side };
 };
-const lamp = (number: number, quantity: number): LoggedOrder => ({ number, name: "Lamp", quantity });
+const loggedLampOrder = (number: number, quantity: number): LoggedOrder => ({
+  number,
+  name: "Lamp",
+  quantity,
+});
 
-function violationsIn(operations: readonly Operation[], finalState: FinalState) {
+function summarizeViolations(operations: readonly Operation[], finalState: FinalState) {
   return findViolations({ header, operations }, finalState).map(({ kind, recording }) => [
     kind,
     recording.operations.map((one) => operations.indexOf(one)),
@@ -31,33 +35,49 @@ function violationsIn(operations: readonly Operation[], finalState: FinalState) 
 }
 
 test("no violation is reported if each order took effect once and is in every replica's log", () => {
-  const operations = [buy("Lamp", 4, 0), read("Lamp", 96, 4), query(0, { item: "Lamp", quantity: 4 })];
-  const log = [lamp(0, 4)];
-  assert.deepEqual(violationsIn(operations, { logs: [log, log, log], taken: new Map([["Lamp", 4]]) }), []);
+  const operations = [
+    buyOperation("Lamp", 4, 0),
+    readOperation("Lamp", 96, 4),
+    queryOperation(0, { item: "Lamp", quantity: 4 }),
+  ];
+  const log = [loggedLampOrder(0, 4)];
+  assert.deepEqual(
+    summarizeViolations(operations, { logs: [log, log, log], taken: new Map([["Lamp", 4]]) }),
+    [],
+  );
 });
 
 test("an acknowledged order is reported as lost if a later query finds no order, or another order, under its number", () => {
-  const finalState = { logs: [[lamp(0, 4)], [lamp(0, 1)], []], taken: new Map([["Lamp", 5]]) };
-  assert.deepEqual(violationsIn([buy("Lamp", 4, 0), read("Lamp", 96, 4), query(0)], finalState), [
-    ["lost", [0, 2]],
-  ]);
-  const strangers = [buy("Lamp", 4, 0), query(0, { item: "Lamp", quantity: 1 })];
-  assert.deepEqual(violationsIn(strangers, finalState), [["lost", [0, 1]]]);
+  const finalState = {
+    logs: [[loggedLampOrder(0, 4)], [loggedLampOrder(0, 1)], []],
+    taken: new Map([["Lamp", 5]]),
+  };
+  assert.deepEqual(
+    summarizeViolations(
+      [buyOperation("Lamp", 4, 0), readOperation("Lamp", 96, 4), queryOperation(0)],
+      finalState,
+    ),
+    [["lost", [0, 2]]],
+  );
+  const strangers = [buyOperation("Lamp", 4, 0), queryOperation(0, { item: "Lamp", quantity: 1 })];
+  assert.deepEqual(summarizeViolations(strangers, finalState), [["lost", [0, 1]]]);
 });
 
 test("an order that is logged under two numbers is reported as doubled, but only if a client's read shows the extra effect", () => {
-  const log = [lamp(0, 1), lamp(1, 4), lamp(2, 4), lamp(3, 16)];
-  const finalState = { logs: [log, [lamp(0, 1)], log], taken: new Map([["Lamp", 25]]) };
-  const orders = [buy("Lamp", 1, 0), buy("Lamp", 4, 2), buy("Lamp", 16, 3)];
-  assert.deepEqual(violationsIn([...orders, read("Lamp", 75, 25)], finalState), [["doubled", [0, 1, 2, 3]]]);
-  assert.deepEqual(violationsIn(orders, finalState), [], "nobody saw it");
+  const log = [loggedLampOrder(0, 1), loggedLampOrder(1, 4), loggedLampOrder(2, 4), loggedLampOrder(3, 16)];
+  const finalState = { logs: [log, [loggedLampOrder(0, 1)], log], taken: new Map([["Lamp", 25]]) };
+  const orders = [buyOperation("Lamp", 1, 0), buyOperation("Lamp", 4, 2), buyOperation("Lamp", 16, 3)];
+  assert.deepEqual(summarizeViolations([...orders, readOperation("Lamp", 75, 25)], finalState), [
+    ["doubled", [0, 1, 2, 3]],
+  ]);
+  assert.deepEqual(summarizeViolations(orders, finalState), [], "nobody saw it");
 });
 
 test('stock taken without a logged order is reported as "unrecorded", and a refused order that is in a log as "refused but placed"', () => {
   const refused: Operation = {
     client: 1,
     op: "order",
-    ...after(),
+    ...nextInterval(),
     item: "Vase",
     side: "buy",
     quantity: 1,
@@ -66,23 +86,30 @@ test('stock taken without a logged order is reported as "unrecorded", and a refu
     value: { quantity: 0 },
   };
   const finalState = { logs: [[], [], []], taken: new Map([["Vase", 1]]) };
-  assert.deepEqual(violationsIn([refused, read("Vase", 0, 1)], finalState), [["unrecorded", [0]]]);
+  assert.deepEqual(summarizeViolations([refused, readOperation("Vase", 0, 1)], finalState), [
+    ["unrecorded", [0]],
+  ]);
   const logs = [[{ number: 0, name: "Vase", quantity: 1 }]];
-  assert.deepEqual(violationsIn([refused], { ...finalState, logs }), [["refused but placed", [0]]]);
-  const copies = { logs: [[lamp(0, 4)], [lamp(0, 4)]], taken: new Map([["Lamp", 8]]) };
-  assert.deepEqual(violationsIn([buy("Lamp", 4, 0), read("Lamp", 92, 8)], copies), [["unrecorded", [0, 1]]]);
+  assert.deepEqual(summarizeViolations([refused], { ...finalState, logs }), [["refused but placed", [0]]]);
+  const copies = { logs: [[loggedLampOrder(0, 4)], [loggedLampOrder(0, 4)]], taken: new Map([["Lamp", 8]]) };
+  assert.deepEqual(summarizeViolations([buyOperation("Lamp", 4, 0), readOperation("Lamp", 92, 8)], copies), [
+    ["unrecorded", [0, 1]],
+  ]);
 });
 
 test("a read that misses an acknowledged order is reported as a stale read, and not as a doubled order", () => {
-  const log = [lamp(0, 1), lamp(1, 4)];
+  const log = [loggedLampOrder(0, 1), loggedLampOrder(1, 4)];
   const finalState = { logs: [log, log, log], taken: new Map([["Lamp", 5]]) };
-  const operations = [buy("Lamp", 1, 0), buy("Lamp", 4, 1), read("Lamp", 99, 1)];
-  assert.deepEqual(violationsIn(operations, finalState), [["stale read", [0, 1, 2]]]);
+  const operations = [buyOperation("Lamp", 1, 0), buyOperation("Lamp", 4, 1), readOperation("Lamp", 99, 1)];
+  assert.deepEqual(summarizeViolations(operations, finalState), [["stale read", [0, 1, 2]]]);
 });
 
 test("two orders that were acknowledged with the same number are reported as a violation, with a timeline diagram", () => {
-  const finalState = { logs: [[lamp(0, 1)], [lamp(0, 4)]], taken: new Map([["Lamp", 5]]) };
-  const operations = [buy("Lamp", 1, 0), buy("Lamp", 4, 0)];
+  const finalState = {
+    logs: [[loggedLampOrder(0, 1)], [loggedLampOrder(0, 4)]],
+    taken: new Map([["Lamp", 5]]),
+  };
+  const operations = [buyOperation("Lamp", 1, 0), buyOperation("Lamp", 4, 0)];
   const violations = findViolations({ header, operations }, finalState);
   assert.deepEqual(
     violations.map(({ kind }) => kind),

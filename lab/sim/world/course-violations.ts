@@ -11,11 +11,11 @@
  */
 import type { Operation, Recording } from "../../check/history.ts";
 import { checkLinearizable } from "../../check/linearizable.ts";
-import { minimize, type ViolationPredicate } from "../../check/minimize.ts";
-import { timeline } from "../../check/timeline.ts";
+import { minimizeHistory, type ViolationPredicate } from "../../check/minimize.ts";
+import { drawTimeline } from "../../check/timeline.ts";
 
 /** Each kind of violation, with its effect on clients. */
-export const violations = {
+export const violationDescriptions = {
   lost: "an order that was acknowledged is not found, or its number belongs to another order",
   doubled: "one order was applied twice, under two numbers",
   "refused but placed": "an order was refused, although a log contains it",
@@ -23,7 +23,7 @@ export const violations = {
   "stale read": "an item was shown as it was before an order that was acknowledged",
   "one number twice": "two orders were acknowledged with one number",
 } as const;
-export type ViolationKind = keyof typeof violations;
+export type ViolationKind = keyof typeof violationDescriptions;
 
 export interface ProvenViolation {
   readonly kind: ViolationKind;
@@ -46,7 +46,7 @@ export interface FinalState {
 }
 
 /** The quantity of an item's nth order, where n is `digit` and counts from 0. */
-export const quantityOf = (digit: number): number => 4 ** digit;
+export const quantityOfNthOrder = (digit: number): number => 4 ** digit;
 
 /**
  * The most states that the linearizability checker may explore for one item. A history that needs more is too large to
@@ -54,11 +54,11 @@ export const quantityOf = (digit: number): number => 4 ** digit;
  */
 const configurationsMax = 50_000;
 
-function verdictOn(recording: Recording) {
+function linearizabilityVerdict(recording: Recording) {
   return checkLinearizable(recording, { configurationsMax }).kind;
 }
 
-const isIllegal = (recording: Recording): boolean => verdictOn(recording) === "illegal";
+const isIllegal = (recording: Recording): boolean => linearizabilityVerdict(recording) === "illegal";
 
 /**
  * Returns at most one violation of each kind, each with its smallest proof. `whole` must contain all operations of the
@@ -74,12 +74,12 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
   };
   const orders = whole.operations.filter(({ op }) => op === "order");
   const ofEffects = (
-    isViolation: (effects: Effects, order: Operation) => boolean,
+    isViolation: (effects: OrderEffects, order: Operation) => boolean,
   ): readonly (Recording | undefined)[] =>
     orders
-      .filter((order) => isViolation(effectsOf(order, finalState), order))
+      .filter((order) => isViolation(countOrderEffects(order, finalState), order))
       .map((order) => smallestDuplicationProof(whole, order, finalState));
-  report("lost", [smallestOf(whole, hasLostOrder)]);
+  report("lost", [minimizeIfViolated(whole, hasLostOrder)]);
   report(
     "doubled",
     ofEffects(({ numbers }) => numbers > 1),
@@ -95,34 +95,37 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
   const items = whole.header.initial ?? [];
   report(
     "stale read",
-    items.map(({ item }) => smallestOf(historyOfItem(whole, item), hasStaleRead)),
+    items.map(({ item }) => minimizeIfViolated(historyOfItem(whole, item), hasStaleRead)),
   );
-  report("one number twice", [smallestOf(whole, hasNumberTwice)]);
+  report("one number twice", [minimizeIfViolated(whole, hasNumberTwice)]);
   return found;
 }
 
 /** How often one order took effect, in the stock and in the order logs. */
-interface Effects {
+interface OrderEffects {
   /** How often the order's units were taken from the stock. */
   readonly taken: number;
   /** Under how many different order numbers the order appears in the replicas' logs. */
   readonly numbers: number;
 }
 
-function effectsOf({ item = "", quantity = 1 }: Operation, { logs, taken }: FinalState): Effects {
+function countOrderEffects(
+  { item = "", quantity = 1 }: Operation,
+  { logs, taken }: FinalState,
+): OrderEffects {
   const lines = logs.flat().filter((line) => line.name === item && line.quantity === quantity);
   return {
-    taken: Math.floor((taken.get(item) ?? 0) / quantity) % quantityOf(1),
+    taken: Math.floor((taken.get(item) ?? 0) / quantity) % quantityOfNthOrder(1),
     numbers: new Set(lines.map(({ number }) => number)).size,
   };
 }
 
-function smallestOf(
+function minimizeIfViolated(
   recording: Recording,
   hasViolation: (recording: Recording) => boolean,
 ): Recording | undefined {
   const faulty: ViolationPredicate = (candidate) => hasViolation(candidate) && isIllegal(candidate);
-  return faulty(recording) ? minimize(recording, faulty) : undefined;
+  return faulty(recording) ? minimizeHistory(recording, faulty) : undefined;
 }
 
 /**
@@ -136,17 +139,17 @@ function smallestDuplicationProof(
   finalState: FinalState,
 ): Recording | undefined {
   const { header, operations } = historyOfItem(whole, order.item);
-  const stale = new Set(staleReads({ header, operations }));
+  const stale = new Set(findStaleReads({ header, operations }));
   const fresh = { header, operations: operations.filter((operation) => !stale.has(operation)) };
   const faulty: ViolationPredicate = (candidate) => {
     if (!candidate.operations.includes(order) || !isIllegal(candidate)) return false;
     const others = candidate.operations.filter((one) => one !== order);
     return (
       isIllegal(withDuplicateOrders(candidate, others, finalState)) &&
-      verdictOn(withDuplicateOrders(candidate, candidate.operations, finalState)) === "ok"
+      linearizabilityVerdict(withDuplicateOrders(candidate, candidate.operations, finalState)) === "ok"
     );
   };
-  return faulty(fresh) ? minimize(fresh, faulty) : undefined;
+  return faulty(fresh) ? minimizeHistory(fresh, faulty) : undefined;
 }
 
 /**
@@ -164,7 +167,10 @@ function withDuplicateOrders(
       const known = order.status === 409 ? 0 : 1;
       const { number: _, value: __, ...asked } = order;
       const again: Operation = { ...asked, end: null, status: null };
-      return Array.from({ length: Math.max(0, effectsOf(order, finalState).taken - known) }, () => again);
+      return Array.from(
+        { length: Math.max(0, countOrderEffects(order, finalState).taken - known) },
+        () => again,
+      );
     });
   return { header, operations: [...operations, ...more] };
 }
@@ -176,35 +182,35 @@ function historyOfItem({ header, operations }: Recording, item: string | undefin
   return { header: { ...header, initial }, operations: some };
 }
 
-const isPlaced = ({ op, status }: Operation): boolean => op === "order" && status === 200;
-const endOf = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
+const isAcknowledgedOrder = ({ op, status }: Operation): boolean => op === "order" && status === 200;
+const endTimeOrInfinity = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
 
 function hasLostOrder({ operations }: Recording): boolean {
-  const placed = operations.filter(isPlaced);
+  const placed = operations.filter(isAcknowledgedOrder);
   const queries = operations.filter(({ op }) => op === "query");
   return placed.some((order) =>
     queries.some(({ number, start, status, item, quantity }) => {
-      if (number !== order.number || start <= endOf(order)) return false;
+      if (number !== order.number || start <= endTimeOrInfinity(order)) return false;
       return status === 404 || item !== order.item || quantity !== order.quantity;
     }),
   );
 }
 
 function hasNumberTwice({ operations }: Recording): boolean {
-  const numbers = operations.filter(isPlaced).map(({ number }) => number);
+  const numbers = operations.filter(isAcknowledgedOrder).map(({ number }) => number);
   return new Set(numbers).size < numbers.length;
 }
 
-const hasStaleRead = (recording: Recording): boolean => staleReads(recording).length > 0;
+const hasStaleRead = (recording: Recording): boolean => findStaleReads(recording).length > 0;
 
 /** Reads that miss an order on their item that had been acknowledged before they began. */
-function staleReads({ header, operations }: Recording): readonly Operation[] {
+function findStaleReads({ header, operations }: Recording): readonly Operation[] {
   const before = header.initial?.[0]?.volume;
   if (before === undefined) return [];
-  const placed = operations.filter(isPlaced);
+  const placed = operations.filter(isAcknowledgedOrder);
   return operations.filter(({ op, start, value }) => {
     if (op !== "read") return false;
-    const known = placed.filter((order) => endOf(order) < start);
+    const known = placed.filter((order) => endTimeOrInfinity(order) < start);
     const least = known.reduce((sum, { quantity = 0 }) => sum + quantity, before);
     const shown = value?.volume ?? least;
     return before <= shown && shown < least;
@@ -217,6 +223,6 @@ export function formatViolation({ kind, recording: { header, operations } }: Pro
   const begins = (header.initial ?? [])
     .filter(({ item }) => items.has(item))
     .map(({ item, quantity, volume }) => `${item} begins with quantity ${quantity}, volume ${volume}\n`);
-  const picture = timeline({ header, operations }, operations);
-  return `${kind}: ${violations[kind]}\n${[...begins, picture].join("\n").replace(/^(?=.)/gm, "    ")}`;
+  const picture = drawTimeline({ header, operations }, operations);
+  return `${kind}: ${violationDescriptions[kind]}\n${[...begins, picture].join("\n").replace(/^(?=.)/gm, "    ")}`;
 }

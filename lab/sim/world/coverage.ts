@@ -165,7 +165,7 @@ export const situations = {
 export type Situation = (typeof situations)[keyof typeof situations][number];
 
 /** Returns the coverage situation that a process's event shows to have occurred, if any. */
-export function situationOf(event: ProcessEvent): Situation | undefined {
+export function situationForEvent(event: ProcessEvent): Situation | undefined {
   switch (event.kind) {
     case "state-changed":
       return event.state === "leader" ? "a leader was elected" : undefined;
@@ -177,11 +177,11 @@ export function situationOf(event: ProcessEvent): Situation | undefined {
     case "recovery-finished":
       return event.what === "log" ? "a log had recovered" : "a database was whole again";
     default:
-      return situationOfKind[event.kind];
+      return situationsByEventKind[event.kind];
   }
 }
 
-const situationOfKind: Partial<Record<ProcessEvent["kind"], Situation>> = {
+const situationsByEventKind: Partial<Record<ProcessEvent["kind"], Situation>> = {
   "suffix-truncated": "a suffix of a log was truncated",
   "tail-cut": "a torn tail was cut",
   "leadership-transferred": "leadership was transferred",
@@ -219,7 +219,7 @@ export class Coverage {
     this.counts.set(name, (this.counts.get(name) ?? 0) + times);
   }
 
-  get missing(): readonly string[] {
+  get unreachedSituations(): readonly string[] {
     return [...this.counts].filter(([, times]) => times === 0).map(([name]) => name);
   }
 

@@ -13,7 +13,7 @@ export class HttpClient {
   constructor(schedule: Schedule) {
     this.schedule = schedule;
     this.machine = new Machine(schedule, { name: "shoppers" });
-    this.machine.begin();
+    this.machine.startProcess();
   }
 
   get nowNs(): number {

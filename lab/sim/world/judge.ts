@@ -1,9 +1,9 @@
 /** Applies the checkers (lab/check) to the recorded operations. */
 import { checkByPosition } from "../../check/by-position.ts";
-import { explain } from "../../check/explanation.ts";
+import { explainContradiction } from "../../check/explanation.ts";
 import type { Recording } from "../../check/history.ts";
 import { checkLinearizable } from "../../check/linearizable.ts";
-import { timeline } from "../../check/timeline.ts";
+import { drawTimeline } from "../../check/timeline.ts";
 
 /** The maximum number of violations described in full. */
 const violationsShownMax = 3;
@@ -17,7 +17,7 @@ export function judgeByPosition(history: Recording): string | undefined {
   if (verdict.kind === "ok") return undefined;
   const told = verdict.violations
     .slice(0, violationsShownMax)
-    .map(({ rule, message, operations }) => `${rule}: ${message}\n${timeline(history, operations)}`);
+    .map(({ rule, message, operations }) => `${rule}: ${message}\n${drawTimeline(history, operations)}`);
   return [`${verdict.violationsTotal} violations`, ...told].join("\n");
 }
 
@@ -29,7 +29,7 @@ export function judgeBySearch(history: Recording): string | undefined {
   const { contradictions } = checkLinearizable(history);
   const told = contradictions.slice(0, violationsShownMax).map((contradiction) => {
     const { rule, message } = contradiction.violation;
-    return `${rule}: ${message}\n${explain(history, contradiction)}`;
+    return `${rule}: ${message}\n${explainContradiction(history, contradiction)}`;
   });
   return told.length === 0 ? undefined : ["not linearizable", ...told].join("\n");
 }

@@ -33,19 +33,19 @@ export interface ProcessEvents {
  * Each machine's clock rate deviates from true time by at most this fraction. So any two rates differ by less than the
  * 10 % that leases tolerate.
  */
-const clockSpread = 0.045;
+const clockRateDeviationMax = 0.045;
 
 export class SimProcess {
   readonly machine: Machine;
   readonly #network: Network;
   readonly #events: ProcessEvents;
-  readonly #run: (host: ProcessHost) => Promise<RunningProcess>;
+  readonly #startProductionCode: (host: ProcessHost) => Promise<RunningProcess>;
   running: RunningProcess | undefined;
   /**
    * The addresses of the order replicas, as last announced to this process. `#onReplicas` is the process's listener for
    * such announcements.
    */
-  #orders: readonly ServiceAddress[] | undefined;
+  #replicaAddresses: readonly ServiceAddress[] | undefined;
   #onReplicas: (orders: readonly ServiceAddress[]) => void = () => {};
 
   /** Creates a new machine for the process, and assigns the address's port to it. */
@@ -56,12 +56,15 @@ export class SimProcess {
     run: (host: ProcessHost) => Promise<RunningProcess>,
   ) {
     const { schedule } = network;
-    this.machine = new Machine(schedule, { name, rate: 1 + clockSpread * (2 * schedule.random() - 1) });
-    this.machine.onError = (error) => this.#failed(error);
+    this.machine = new Machine(schedule, {
+      name,
+      rate: 1 + clockRateDeviationMax * (2 * schedule.random() - 1),
+    });
+    this.machine.onError = (error) => this.#dieOfError(error);
     network.ports.set(port, this.machine);
     this.#network = network;
     this.#events = events;
-    this.#run = run;
+    this.#startProductionCode = run;
   }
 
   get name(): string {
@@ -74,13 +77,13 @@ export class SimProcess {
 
   start(): void {
     const { machine } = this;
-    this.#orders = undefined;
+    this.#replicaAddresses = undefined;
     this.#onReplicas = () => {};
-    machine.begin();
+    machine.startProcess();
     const { generation } = machine;
     machine.schedule.trace(() => `${machine.name} starts`);
     machine.schedule.runOn(machine, 0, "input", () => {
-      this.#run(this.#host()).then(
+      this.#startProductionCode(this.#createHost()).then(
         (running) => {
           if (machine.generation !== generation) return;
           this.running = running;
@@ -88,7 +91,7 @@ export class SimProcess {
         },
         (error: unknown) => {
           if (machine.generation !== generation || error instanceof ProcessEnded) return;
-          this.#over();
+          this.#terminate();
           if (error instanceof OperatingFailure && error.code === "wrong-data")
             this.#events.refused(this, error);
           else this.#events.died(this, error);
@@ -102,7 +105,7 @@ export class SimProcess {
    * the process's machine.
    */
   announceReplicas(orders: readonly ServiceAddress[]): void {
-    this.#orders = orders;
+    this.#replicaAddresses = orders;
     this.#onReplicas(orders);
   }
 
@@ -112,25 +115,25 @@ export class SimProcess {
   kill(): void {
     if (!this.machine.isRunning) return;
     this.machine.schedule.trace(() => `${this.name} is killed`);
-    this.#over();
+    this.#terminate();
   }
 
-  #over(): void {
-    this.#network.ended(this.machine);
-    this.machine.end();
+  #terminate(): void {
+    this.#network.processEnded(this.machine);
+    this.machine.endProcess();
     this.running = undefined;
   }
 
   /** Ends the process because of an uncaught or fatal error. */
-  #failed(error: unknown): void {
+  #dieOfError(error: unknown): void {
     if (error instanceof ProcessEnded || !this.machine.isRunning) return;
     this.machine.schedule.trace(() => `${this.name} dies of ${error instanceof Error ? error.stack : error}`);
     fatalErrors.add(error);
-    this.#over();
+    this.#terminate();
     this.#events.died(this, error);
   }
 
-  #host(): ProcessHost {
+  #createHost(): ProcessHost {
     const { highestPosition: highest = { value: 0 } } = this.#events;
     return {
       get highestPosition() {
@@ -140,19 +143,19 @@ export class SimProcess {
         highest.value = Math.max(highest.value, position);
       },
       fail: (message) => {
-        this.#over();
+        this.#terminate();
         this.#events.refused(this, new OperatingFailure("wrong-data", message));
       },
       emit: (event) => this.#events.emitted(this, event),
       watched: false,
       onReplicas: (listener) => {
         this.#onReplicas = listener;
-        if (this.#orders !== undefined) listener(this.#orders);
+        if (this.#replicaAddresses !== undefined) listener(this.#replicaAddresses);
       },
       cluster: () => Promise.reject(new Error("a simulated supervisor has no status")),
       metrics: async () => [],
       fatal: (error) => {
-        this.#failed(error);
+        this.#dieOfError(error);
         throw new ProcessEnded(this.name);
       },
     };

@@ -66,7 +66,7 @@ export class World {
     this.schedule = new Schedule(seed, trace);
     this.network = new Network(this.schedule);
     this.enter();
-    process.on("unhandledRejection", this.#rejected);
+    process.on("unhandledRejection", this.#onUnhandledRejection);
   }
 
   /**
@@ -80,7 +80,7 @@ export class World {
   }
 
   leave(): void {
-    process.off("unhandledRejection", this.#rejected);
+    process.off("unhandledRejection", this.#onUnhandledRejection);
     enterWorld(undefined);
     enterNetwork(undefined);
     enterHttp(undefined);
@@ -95,7 +95,12 @@ export class World {
    * Advances virtual time until the condition holds. After `withinMs`, it rejects with an error that includes the text
    * from `status`.
    */
-  async until(what: string, withinMs: number, condition: () => boolean, status: () => string): Promise<void> {
+  async runUntil(
+    what: string,
+    withinMs: number,
+    condition: () => boolean,
+    status: () => string,
+  ): Promise<void> {
     const { schedule } = this;
     const end = schedule.now + withinMs;
     while (!condition()) {
@@ -105,7 +110,7 @@ export class World {
   }
 
   /** Fails the run on an unhandled rejection, because that would have crashed a production process. */
-  readonly #rejected = (error: unknown): void => {
+  readonly #onUnhandledRejection = (error: unknown): void => {
     if (!(error instanceof ProcessEnded) && !fatalErrors.has(error)) this.schedule.fail(error);
   };
 }

@@ -4,26 +4,26 @@
 import { Buffer } from "buffer/index.js";
 
 const { from, prototype } = Buffer;
-const encode = prototype.toString;
+const originalToString = prototype.toString;
 
 // Decode base64url as base64: the `buffer` package's decoder accepts both alphabets.
 Buffer.from = (value: unknown, encoding?: unknown, length?: unknown): Buffer =>
   Reflect.apply(from, Buffer, [value, encoding === "base64url" ? "base64" : encoding, length]);
 
 prototype.toString = function (encoding?: string, start?: number, end?: number): string {
-  if (encoding !== "base64url") return encode.call(this, encoding, start, end);
-  return encode
+  if (encoding !== "base64url") return originalToString.call(this, encoding, start, end);
+  return originalToString
     .call(this, "base64", start, end)
     .replaceAll("+", "-")
     .replaceAll("/", "_")
     .replaceAll("=", "");
 };
 
-const decoder = new TextDecoder("utf-8", { fatal: true });
+const strictUtf8Decoder = new TextDecoder("utf-8", { fatal: true });
 
 export function isUtf8(bytes: Uint8Array): boolean {
   try {
-    decoder.decode(bytes);
+    strictUtf8Decoder.decode(bytes);
     return true;
   } catch {
     return false;

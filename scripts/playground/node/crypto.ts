@@ -17,17 +17,17 @@ interface Hmac {
 const encodeDigest = (digest: Uint8Array, encoding: Encoding): Data =>
   encoding === "buffer" ? Buffer.from(digest) : Buffer.from(digest).toString(encoding);
 
-function algorithmNamed(name: string): typeof sha256 {
+function findHashAlgorithm(name: string): typeof sha256 {
   assert(name === "sha256", () => `the playground has no ${name}`);
   return sha256;
 }
 
 export function hash(algorithm: string, data: Data, encoding: Encoding = "hex"): Data {
-  return encodeDigest(algorithmNamed(algorithm)(Buffer.from(data)), encoding);
+  return encodeDigest(findHashAlgorithm(algorithm)(Buffer.from(data)), encoding);
 }
 
 export function createHmac(algorithm: string, key: Data): Hmac {
-  const state = hmac.create(algorithmNamed(algorithm), Buffer.from(key));
+  const state = hmac.create(findHashAlgorithm(algorithm), Buffer.from(key));
   return {
     update(data): Hmac {
       state.update(Buffer.from(data));

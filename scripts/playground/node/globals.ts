@@ -17,7 +17,7 @@ const ticksPerMessage = 64;
  * Creates a queue of callbacks, and returns the function that adds to it. Each browser task runs at most `perTask`
  * callbacks.
  */
-function callbackQueue(perTask: number): (run: () => void) => void {
+function createCallbackQueue(perTask: number): (run: () => void) => void {
   const waiting: (() => void)[] = [];
   const { port1, port2 } = new MessageChannel();
   let isPosted = false;
@@ -36,11 +36,11 @@ function callbackQueue(perTask: number): (run: () => void) => void {
 
 export const process = Object.assign(new EventEmitter(), {
   env: {},
-  nextTick: callbackQueue(ticksPerMessage),
+  nextTick: createCallbackQueue(ticksPerMessage),
   memoryUsage: { rss: (): number => 0 },
 });
 
-export const setImmediate = callbackQueue(1);
+export const setImmediate = createCallbackQueue(1);
 export { setImmediate as "globalThis.setImmediate" };
 
 (globalThis as unknown as EventTarget).addEventListener("unhandledrejection", (event) => {

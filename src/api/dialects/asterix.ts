@@ -5,9 +5,9 @@
 import {
   type Dialect,
   errorReply,
+  evictItemFromCache,
   findLeader,
   findOrder,
-  forgetItem,
   lookUpItem,
   placeOrder,
 } from "./dialect.ts";
@@ -30,6 +30,7 @@ export const asterix: Dialect = {
         done: ({ port }) => ({ data: { order_leader: port } }),
         refused: { unavailable: errorReply(500, "Internal Server Error. Check get_order_leader logs") },
       }),
-    "GET /cache_invalid/:name": (name) => forgetItem(name, () => ({ data: "cache invalidation successful" })),
+    "GET /cache_invalid/:name": (name) =>
+      evictItemFromCache(name, () => ({ data: "cache invalidation successful" })),
   },
 };

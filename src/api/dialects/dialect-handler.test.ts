@@ -6,28 +6,28 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { present } from "../../lib/assert.ts";
 import {
-  raw,
+  sendRaw,
   shareWorld,
-  under,
   type World,
+  withIdempotencyKey,
   worldFor,
 } from "../../processes/frontend/testing/fake-world.test-support.ts";
 
-interface Heard {
+interface ReceivedReply {
   readonly status: number;
   readonly headers: Headers;
   readonly text: string;
 }
 
-async function ask(world: World, path: string, init?: RequestInit): Promise<Heard> {
+async function fetchReply(world: World, path: string, init?: RequestInit): Promise<ReceivedReply> {
   const reply = await fetch(world.url + path, init);
   return { status: reply.status, headers: reply.headers, text: await reply.text() };
 }
 
 /** Sends the body as bytes, so that `fetch` adds no content type. */
-function send(world: World, path: string, body: string, type?: string): Promise<Heard> {
+function postBytes(world: World, path: string, body: string, type?: string): Promise<ReceivedReply> {
   const headers = type === undefined ? {} : { "content-type": type };
-  return ask(world, path, { method: "POST", body: Buffer.from(body), headers });
+  return fetchReply(world, path, { method: "POST", body: Buffer.from(body), headers });
 }
 
 describe("a front-end that imitates the Flask stock bazaar", () => {
@@ -35,53 +35,53 @@ describe("a front-end that imitates the Flask stock bazaar", () => {
 
   test("GET /leader is answered in the dialect's format, while GET /api/leader is answered in the API's format", async () => {
     const { port } = (await world.get("/api/leader")).body.data as unknown as { readonly port: number };
-    assert.deepEqual(JSON.parse((await ask(world, "/leader")).text), { leader: port });
+    assert.deepEqual(JSON.parse((await fetchReply(world, "/leader")).text), { leader: port });
   });
 
   test("requests that match no route of the dialect, or lack the route's query parameter, are answered by the API", async () => {
     assert.equal((await world.get("/stocks/FishCo")).body.data.name, "FishCo");
     assert.equal((await world.get("/stocks?limit=3")).body.list.length, 3);
     assert.equal((await world.get("/orders")).status, 401);
-    assert.equal((await ask(world, "/rm")).status, 404);
+    assert.equal((await fetchReply(world, "/rm")).status, 404);
   });
 
   test("reads JSON that is sent as a form or without a type, and ignores unknown fields", async () => {
     const order = `{"stock_name":"FishCo","trade_type":"buy","quantity":"2","broker":"me"}`;
     for (const type of [undefined, "application/x-www-form-urlencoded", "application/json"]) {
-      const { status, text } = await send(world, "/orders", order, type);
+      const { status, text } = await postBytes(world, "/orders", order, type);
       assert.equal(status, 200, text);
     }
     assert.equal(world.market.orders.at(-1)?.lines[0]?.quantity, 2);
-    assert.equal((await send(world, "/orders", order, "text/csv")).status, 415);
-    assert.equal((await send(world, "/api/orders", order)).status, 415);
+    assert.equal((await postBytes(world, "/orders", order, "text/csv")).status, 415);
+    assert.equal((await postBytes(world, "/api/orders", order)).status, 415);
   });
 
   test("a body that is not a JSON object, or an order without a stock name, gets a 400 that says why", async () => {
     for (const body of ["[]", "null", "7", "{", ""]) {
-      const { status, text } = await send(world, "/orders", body);
+      const { status, text } = await postBytes(world, "/orders", body);
       assert.equal(status, 400);
       assert.match(text, /"message":"the body must be/i);
     }
-    const nameless = await send(world, "/orders", "{}");
+    const nameless = await postBytes(world, "/orders", "{}");
     assert.deepEqual([nameless.status, nameless.headers.get("bazaar-reason")], [400, "malformed"]);
     assert.match(nameless.text, /^{"order_no":-1,"message":"name/);
   });
 
   test("an order lookup without a token shows the trade type as the client spelled it, but hides the order's reference", async () => {
     const first = world.market.orders.length;
-    await send(world, "/orders", `{"stock_name":"FishCo","trade_type":"Buy","quantity":2}`);
+    await postBytes(world, "/orders", `{"stock_name":"FishCo","trade_type":"Buy","quantity":2}`);
     const order = { name: "FishCo", quantity: 1, reference: "for Obelix", customer: "Getafix" };
     await world.post("/api/orders", order);
     const shown = { stock_name: "FishCo", trade_type: "Buy", quantity: 2 };
     for (const [i, data] of [shown, { ...shown, trade_type: "buy", quantity: 1 }].entries()) {
-      const { text } = await ask(world, `/orders?order_no=${first + i}`);
+      const { text } = await fetchReply(world, `/orders?order_no=${first + i}`);
       assert.deepEqual(JSON.parse(text), { data: { order_no: first + i, ...data } });
     }
-    assert.doesNotMatch((await ask(world, `/api/orders/${first}`)).text, /reference/);
+    assert.doesNotMatch((await fetchReply(world, `/api/orders/${first}`)).text, /reference/);
   });
 
   test("documents both the dialect and the API in OpenAPI", async () => {
-    const { info, servers } = JSON.parse((await ask(world, "/openapi.json")).text);
+    const { info, servers } = JSON.parse((await fetchReply(world, "/openapi.json")).text);
     assert.match(info.description, /GET \/rm\?stock_name/);
     assert.deepEqual(servers, [{ url: "/api" }]);
   });
@@ -93,11 +93,11 @@ describe("a front-end that imitates the book store Pygmy", () => {
   test("GET /buy places an order, while HEAD, POST or OPTIONS /buy and GET /api/buy get a 404", async () => {
     const { length } = world.market.orders;
     for (const method of ["HEAD", "POST", "OPTIONS"])
-      assert.equal((await ask(world, "/buy?item=1", { method })).status, 404);
-    assert.equal((await ask(world, "/api/buy?item=1")).status, 404);
+      assert.equal((await fetchReply(world, "/buy?item=1", { method })).status, 404);
+    assert.equal((await fetchReply(world, "/api/buy?item=1")).status, 404);
     assert.equal(world.market.orders.length, length);
-    assert.equal((await ask(world, "/buy?item=1")).text, "Bought FishCo");
-    assert.equal((await ask(world, "/buy?item=BoarCo")).text, "Bought BoarCo");
+    assert.equal((await fetchReply(world, "/buy?item=1")).text, "Bought FishCo");
+    assert.equal((await fetchReply(world, "/buy?item=BoarCo")).text, "Bought BoarCo");
     assert.equal(world.market.orders.length, length + 2);
   });
 
@@ -106,22 +106,22 @@ describe("a front-end that imitates the book store Pygmy", () => {
     const buy = "GET /buy?item=1 HTTP/1.1\r\nHost: a\r\n\r\n";
     const order =
       'POST /api/orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 30\r\n\r\n{"name":"FishCo","quantity":1}';
-    assert.equal((await raw(world.port, buy + buy + order)).match(/^HTTP/gm)?.length, 1);
+    assert.equal((await sendRaw(world.port, buy + buy + order)).match(/^HTTP/gm)?.length, 1);
     assert.equal(world.market.orders.length, length + 1);
   });
 
   test("GET /buy reports the same book title as GET /lookup, even if the item's title field differs from its name", async () => {
     const item = { name: "Dune", title: "Dune, the first book", priceMinor: 100, quantity: 1 };
     const { id } = (await world.post("/api/stocks", item)).body.data as unknown as { readonly id: number };
-    const { books } = JSON.parse((await ask(world, `/lookup?item=${id}`)).text);
-    assert.equal((await ask(world, `/buy?item=${id}`)).text, `Bought ${books[0].title}`);
+    const { books } = JSON.parse((await fetchReply(world, `/lookup?item=${id}`)).text);
+    assert.equal((await fetchReply(world, `/buy?item=${id}`)).text, `Bought ${books[0].title}`);
   });
 
   test("GET /buy returns an idempotency key, and repeating the request with that key replays the reply without a second order", async () => {
     const { length } = world.market.orders;
-    const first = await ask(world, "/buy?item=2");
+    const first = await fetchReply(world, "/buy?item=2");
     const key = present(first.headers.get("idempotency-key"), "the reply's key");
-    const again = await ask(world, "/buy?item=2", { headers: under(key) });
+    const again = await fetchReply(world, "/buy?item=2", { headers: withIdempotencyKey(key) });
     assert.deepEqual([again.text, again.headers.get("idempotent-replayed")], [first.text, "true"]);
     assert.equal(world.market.orders.length, length + 1);
   });
@@ -133,17 +133,20 @@ describe("a front-end that imitates the book store Pygmy", () => {
       [`{"cost":"7"}`, "priceMinor"],
       [`{"delta":0.5}`, "delta"],
     ] as const) {
-      const { status, text } = await send(world, "/update?item=1", body);
+      const { status, text } = await postBytes(world, "/update?item=1", body);
       assert.equal(status, 400, text);
       assert.match(text, new RegExp(`"message":"${field} must be`));
     }
-    assert.equal((await send(world, "/update?item=1", "{}")).text, (await ask(world, "/lookup?item=1")).text);
+    assert.equal(
+      (await postBytes(world, "/update?item=1", "{}")).text,
+      (await fetchReply(world, "/lookup?item=1")).text,
+    );
   });
 
   test("GET /buy answers 404 for an unknown item id, and for an id with a leading zero", async () => {
     const { length } = world.market.orders;
     for (const item of ["99", "01", "0"]) {
-      const { status, text } = await ask(world, `/buy?item=${item}`);
+      const { status, text } = await fetchReply(world, `/buy?item=${item}`);
       assert.equal(status, 404);
       assert.match(text, /item-not-found/);
     }
@@ -151,8 +154,8 @@ describe("a front-end that imitates the book store Pygmy", () => {
   });
 
   test("ignores a slash at the end of a path", async () => {
-    assert.equal((await ask(world, "/heartbeat/")).text, "Heartbeat successful!");
-    assert.equal((await ask(world, "/invalidate/?topic=a/")).text, "Successfully invalidated topic");
+    assert.equal((await fetchReply(world, "/heartbeat/")).text, "Heartbeat successful!");
+    assert.equal((await fetchReply(world, "/invalidate/?topic=a/")).text, "Successfully invalidated topic");
   });
 });
 
@@ -179,7 +182,7 @@ describe("a front-end that imitates Asterix and Double Trouble", () => {
   test("GET /stocks/:name accepts and refuses the same query parameters as the API, and a malformed %-escape gets a 400", async () => {
     assert.notEqual((await world.get("/stocks/FishCo?consistency=stale")).headers.get("age"), null);
     assert.equal((await world.get("/stocks/FishCo?fresh=1")).status, 400);
-    const { status, text } = await ask(world, "/cache_invalid/%ZZ");
+    const { status, text } = await fetchReply(world, "/cache_invalid/%ZZ");
     assert.equal(status, 400);
     assert.match(text, /malformed %-escape/);
   });
@@ -188,9 +191,9 @@ describe("a front-end that imitates Asterix and Double Trouble", () => {
     const cacheOf = async (name: string) => (await world.get(`/stocks/${name}`)).headers.get("x-cache");
     let tries = 0;
     while ((await cacheOf("FishCo")) !== "hit") assert.ok(++tries < 2_000, "it is never kept");
-    await ask(world, "/cache_invalid/BoarCo");
+    await fetchReply(world, "/cache_invalid/BoarCo");
     assert.equal(await cacheOf("FishCo"), "hit");
-    await ask(world, "/cache_invalid/FISHco");
+    await fetchReply(world, "/cache_invalid/FISHco");
     assert.equal(await cacheOf("FishCo"), "miss");
     assert.equal(await cacheOf("FishCo"), "hit");
   });
@@ -199,17 +202,17 @@ describe("a front-end that imitates Asterix and Double Trouble", () => {
 test("an order with an unknown outcome gets a 500 whose headers give the reason and an idempotency key for a safe retry", async (t) => {
   const world = await worldFor(t, { dialect: "toystore" });
   const replica = present(world.replicas[0], "the leader");
-  replica.spoils = ({ kind }) => kind === "place";
+  replica.corruptsReplyTo = ({ kind }) => kind === "place";
   const order = `{"name":"FishCo","qty":1}`;
-  const unknown = await send(world, "/orders", order);
-  replica.spoils = () => false;
+  const unknown = await postBytes(world, "/orders", order);
+  replica.corruptsReplyTo = () => false;
   assert.deepEqual([unknown.status, JSON.parse(unknown.text)], [500, { error: "Internal Server Error" }]);
   assert.equal(unknown.headers.get("bazaar-reason"), "outcome-unknown");
   const key = present(unknown.headers.get("idempotency-key"), "the reply's key");
-  const again = await ask(world, "/orders", {
+  const again = await fetchReply(world, "/orders", {
     method: "POST",
     body: Buffer.from(order),
-    headers: under(key),
+    headers: withIdempotencyKey(key),
   });
   assert.equal(again.headers.get("idempotent-replayed"), "true");
   assert.equal(world.market.orders.length, 1);
@@ -226,7 +229,7 @@ test("each dialect keeps or closes the connection after a reply as its original 
     const answered = async (path: string): Promise<number | undefined> => {
       const first = `GET ${path} HTTP/1.1\r\nHost: a\r\nConnection: keep-alive\r\n\r\n`;
       const last = "GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
-      return (await raw(world.port, first + last)).match(/^HTTP/gm)?.length;
+      return (await sendRaw(world.port, first + last)).match(/^HTTP/gm)?.length;
     };
     assert.deepEqual([await answered(path), await answered("/api/orders/0")], [replies, 2], dialect);
   }

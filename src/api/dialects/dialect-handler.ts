@@ -10,23 +10,23 @@ import type { CacheableRead } from "../http/reads/item-read.ts";
 import type { Gate } from "../http/request/caller.ts";
 import { allowScopesOrOpenMarket } from "../http/request/caller.ts";
 import {
-  admit,
+  authorizeRequest,
   type HttpServices,
   NodeHttpContext,
   respond,
   respondProblem,
-  type Serve,
+  type ServeApiRequest,
 } from "../http/request/http-context.ts";
 import { readJson } from "../http/request/json-body.ts";
 import { describeValue, malformed, type Problem } from "../http/request/problem.ts";
 import { isFields } from "../http/schemas/reader.ts";
-import { readSegment, splitUrl, withoutTrailingSlash } from "../http/schemas/url.ts";
-import type { Action, ApiCall, Dialect } from "./dialect.ts";
+import { decodePathSegment, splitUrl, withoutTrailingSlash } from "../http/schemas/url.ts";
+import type { ApiCall, Dialect, DialectAction } from "./dialect.ts";
 
 /** Answers a `GET` of this URL if its reply is cached. Otherwise it does nothing and returns false. */
 export type AnswerFromCache = (url: string, request: IncomingMessage, response: ServerResponse) => boolean;
 
-interface DialectHost extends HttpServices {
+interface DialectServices extends HttpServices {
   readonly resource: string;
   readonly gate: Gate;
   readonly renderer: Renderer;
@@ -34,14 +34,14 @@ interface DialectHost extends HttpServices {
   readonly leased: { readonly cache: { forget(cacheable: CacheableRead): boolean } };
 }
 
-type Answer = Dialect["answers"][keyof Dialect["answers"]];
+type DialectHandler = Dialect["answers"][keyof Dialect["answers"]];
 
 interface DialectRoute {
   /** The key of `answer` in the dialect's `answers` table. */
   readonly request: string;
   /** A query parameter that the request must have. */
   readonly parameter: string | undefined;
-  readonly answer: Answer;
+  readonly answer: DialectHandler;
 }
 
 /**
@@ -100,7 +100,9 @@ export function findDialectRoute(
   }
   if (segment === "") return undefined;
   const [inPath] = claims.get(`${method} ${path.slice(0, -segment.length)}${argumentPlaceholder}`) ?? [];
-  return inPath && { request: inPath.request, answer: inPath.answer, argument: readSegment(segment), query };
+  return (
+    inPath && { request: inPath.request, answer: inPath.answer, argument: decodePathSegment(segment), query }
+  );
 }
 
 /**
@@ -119,18 +121,18 @@ export function createTranslationCheck(dialect: Dialect): (method: string, url: 
  * true. For any other request it does nothing and returns false.
  */
 export function createDialectHandler(
-  host: DialectHost,
+  host: DialectServices,
   dialect: Dialect,
-  serve: Serve,
+  serve: ServeApiRequest,
   answerFromCache: AnswerFromCache,
 ): (request: IncomingMessage, response: ServerResponse) => boolean {
   const claims = indexDialectRoutes(dialect);
   const calls = indexApiCalls(host.resource);
   const { currency } = host.renderer;
 
-  const execute = (http: NodeHttpContext, action: Action): void => {
+  const execute = (http: NodeHttpContext, action: DialectAction): void => {
     if ("reply" in action) {
-      return admit(host.gate, http, allowScopesOrOpenMarket("read"), () => {
+      return authorizeRequest(host.gate, http, allowScopesOrOpenMarket("read"), () => {
         const { status, body, type } = action.reply((cacheable) => host.leased.cache.forget(cacheable));
         respond(http, status, body, [], type);
       });
@@ -157,7 +159,7 @@ export function createDialectHandler(
         else respondProblem(http, malformed(`the body must be a JSON object; got ${describeValue(body)}`));
       };
       // The body decides which API call this is. Check the caller first, so that unauthorized bodies are never read.
-      admit(host.gate, http, { keys: "any", strangers: "open" }, () =>
+      authorizeRequest(host.gate, http, { keys: "any", strangers: "open" }, () =>
         readJson(http, execution, { acceptsForms: true }),
       );
     }

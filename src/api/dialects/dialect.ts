@@ -19,7 +19,7 @@ import { allDigits } from "../http/schemas/url.ts";
 export type DialectRequest = `${"GET" | "POST" | "DELETE"} /${string}`;
 
 /** What a dialect's handler receives about a request, in addition to the route's path or query parameter. */
-export interface RequestData {
+export interface DialectRequestData {
   /** The JSON body of a POST. Empty for other methods. */
   readonly body: Fields;
   /** The URL's query string, without the question mark. */
@@ -45,14 +45,16 @@ export interface Dialect {
    */
   readonly itemsAsInApi?: true;
   /** The handler of each route. `argument` is the value of the route's path or query parameter. */
-  readonly answers: Readonly<Record<DialectRequest, (argument: string, requested: RequestData) => Action>>;
+  readonly answers: Readonly<
+    Record<DialectRequest, (argument: string, requested: DialectRequestData) => DialectAction>
+  >;
 }
 
 /** The API's calls that dialects use. */
 export type ApiCall = "item" | "change" | "items" | "place" | "order" | "leader";
 
 /** A call of the API, and how its reply is translated. */
-interface CallAction extends DialectTranslator {
+interface ApiCallAction extends DialectTranslator {
   readonly call: ApiCall;
   /** The end of the API call's URL, already escaped: the last path segment, or the query string. */
   readonly at: string;
@@ -61,12 +63,12 @@ interface CallAction extends DialectTranslator {
 /** Drops the reply for an item or a page of items from the cache. Returns whether that reply was cached. */
 type EvictFromCache = (cacheable: CacheableRead) => boolean;
 
-export type Action = CallAction | { readonly reply: (forget: EvictFromCache) => DialectReply };
+export type DialectAction = ApiCallAction | { readonly reply: (forget: EvictFromCache) => DialectReply };
 
 type ApiReason = Reason | MarketRefusal["reason"];
 
 /** The order fields that a published system's client may send. Other fields are ignored. */
-const orderFields = [
+const acceptedOrderFields = [
   "name",
   "sku",
   "quantity",
@@ -81,7 +83,7 @@ const orderFields = [
 /** The body of a reply: fields, sent as JSON, or text. */
 type ReplyBody = Fields | string;
 
-interface Refusal {
+interface DialectRefusal {
   readonly status: number;
   readonly body: ReplyBody;
 }
@@ -92,9 +94,9 @@ interface Refusal {
  */
 interface ReplyMapping<Data> {
   readonly done?: (data: Data) => ReplyBody;
-  readonly refused?: Readonly<Partial<Record<ApiReason, Refusal>>>;
+  readonly refused?: Readonly<Partial<Record<ApiReason, DialectRefusal>>>;
   /** Translates the errors whose reason is not listed in `refused`. */
-  readonly otherwise?: (error: ApiError) => Refusal;
+  readonly otherwise?: (error: ApiError) => DialectRefusal;
 }
 
 export interface ApiError {
@@ -114,7 +116,7 @@ export interface Item {
   readonly volume?: number;
 }
 
-interface Line {
+interface OrderLine {
   readonly name: string;
   readonly quantity: number;
 }
@@ -125,7 +127,7 @@ export interface Order {
   /** The number of an order that was just placed. */
   readonly order_number: number;
   readonly type: string;
-  readonly lines: readonly Line[];
+  readonly lines: readonly OrderLine[];
   /** The item's name, if the order has one item and was placed by that name. */
   readonly name?: string;
   readonly reference?: string;
@@ -136,11 +138,11 @@ interface Leader {
 }
 
 /** Whether the argument is an item id: a positive integer without leading zeros, so `0001` is not an id. */
-export function isId(argument: string): boolean {
+export function isItemId(argument: string): boolean {
   return /^[1-9][0-9]*$/.test(argument);
 }
 
-function toReply(status: number, body: ReplyBody): DialectReply {
+function toDialectReply(status: number, body: ReplyBody): DialectReply {
   if (typeof body === "string") return { status, body, type: "text/plain; charset=utf-8" };
   return { status, body: JSON.stringify(body), type: jsonType };
 }
@@ -158,17 +160,17 @@ function callApi<Data>(
   at: string,
   { done, refused, otherwise }: ReplyMapping<Data>,
   { body, renamed = (data) => data }: CallOptions<Data> = {},
-): CallAction {
+): ApiCallAction {
   const translate = (status: number, text: string): DialectReply => {
     // The text was written by Bazaar's own API, so it needs no validation.
     if (status === 200) {
       const data = renamed((JSON.parse(text) as { data: Data }).data);
-      return toReply(200, done === undefined ? { data } : done(data));
+      return toDialectReply(200, done === undefined ? { data } : done(data));
     }
     const { error } = JSON.parse(text) as { error: ApiError };
     const refusal = refused?.[error.reason] ?? otherwise?.(error);
     if (refusal === undefined) return { status, body: text, type: jsonType };
-    return { ...toReply(refusal.status, refusal.body), headers: ["bazaar-reason", error.reason] };
+    return { ...toDialectReply(refusal.status, refusal.body), headers: ["bazaar-reason", error.reason] };
   };
   return { call: name, at, translate, ...(body !== undefined && { body }) };
 }
@@ -182,11 +184,11 @@ function withName<Named extends { readonly name?: string }>(named: Named, name: 
  * requested by id keeps its stored name.
  */
 function withRequestedName(item: string): (data: Item) => Item {
-  return (data) => (isId(item) ? data : withName(data, item));
+  return (data) => (isItemId(item) ? data : withName(data, item));
 }
 
 /** Looks up an item by name, or by an id in digits. `query` is passed on to the API. */
-export function lookUpItem(item: string, mapping: ReplyMapping<Item>, query = ""): Action {
+export function lookUpItem(item: string, mapping: ReplyMapping<Item>, query = ""): DialectAction {
   const at = encodeURIComponent(item) + (query === "" ? "" : `?${query}`);
   return callApi("item", at, mapping, { renamed: withRequestedName(item) });
 }
@@ -200,7 +202,7 @@ export function changeItem(
   { delta, price }: { readonly delta?: unknown; readonly price?: unknown },
   currency: string,
   mapping: ReplyMapping<Item>,
-): Action {
+): DialectAction {
   // A price that cannot be converted to an integer of minor units is passed on unchanged, so that the API reports the
   // error.
   const priceMinor = typeof price === "number" ? (toMinor(price, currency) ?? price) : price;
@@ -209,14 +211,14 @@ export function changeItem(
 }
 
 /** Lists the first 100 items of a topic. */
-export function searchTopic(topic: string, mapping: ReplyMapping<readonly Item[]>): Action {
+export function searchTopic(topic: string, mapping: ReplyMapping<readonly Item[]>): DialectAction {
   return callApi("items", `?topic=${encodeURIComponent(topic)}`, mapping);
 }
 
-/** Places an order. Only the fields in `orderFields` are passed to the API. The quantity may be a string of digits. */
-export function placeOrder(order: Fields, mapping: ReplyMapping<Order> = {}): Action {
+/** Places an order. Only the fields in `acceptedOrderFields` are passed to the API. The quantity may be a string of digits. */
+export function placeOrder(order: Fields, mapping: ReplyMapping<Order> = {}): DialectAction {
   const body: Record<string, unknown> = {};
-  for (const field of orderFields) if (order[field] !== undefined) body[field] = order[field];
+  for (const field of acceptedOrderFields) if (order[field] !== undefined) body[field] = order[field];
   const { quantity } = body;
   if (typeof quantity === "string" && allDigits.test(quantity)) body.quantity = Number(quantity);
   const renamed = (placed: Order): Order => {
@@ -232,40 +234,40 @@ export function placeOrder(order: Fields, mapping: ReplyMapping<Order> = {}): Ac
  * Returns an order's only line. For an order with several lines it returns an empty object, because the published
  * systems cannot show such orders.
  */
-export function onlyLine({ lines }: Order): Partial<Line> {
+export function singleOrderLine({ lines }: Order): Partial<OrderLine> {
   return lines.length === 1 ? (lines[0] ?? {}) : {};
 }
 
-export function findOrder(number: string, mapping: ReplyMapping<Order>): CallAction {
+export function findOrder(number: string, mapping: ReplyMapping<Order>): ApiCallAction {
   return callApi("order", encodeURIComponent(number), mapping);
 }
 
-export function findLeader(mapping: ReplyMapping<Leader>): Action {
+export function findLeader(mapping: ReplyMapping<Leader>): DialectAction {
   return callApi("leader", "", mapping);
 }
 
 /** Drops an item from the cache. `describe` builds the reply, given whether the item was cached. */
-export function forgetItem(item: string, describe: (kept: boolean) => ReplyBody): Action {
-  const cacheable: CacheableRead = isId(item)
+export function evictItemFromCache(item: string, describe: (kept: boolean) => ReplyBody): DialectAction {
+  const cacheable: CacheableRead = isItemId(item)
     ? { kind: "id", id: Number(item) }
     : { kind: "name", name: item.normalize("NFC") };
-  return { reply: (forget) => toReply(200, describe(forget(cacheable))) };
+  return { reply: (forget) => toDialectReply(200, describe(forget(cacheable))) };
 }
 
-export function forgetTopic(topic: string, words: ReplyBody): Action {
+export function evictTopicFromCache(topic: string, words: ReplyBody): DialectAction {
   return {
     reply: (forget) => {
       forget({ kind: "page", topic });
-      return toReply(200, words);
+      return toDialectReply(200, words);
     },
   };
 }
 
-export function fixedReply(words: ReplyBody): Action {
-  return { reply: () => toReply(200, words) };
+export function fixedReply(words: ReplyBody): DialectAction {
+  return { reply: () => toDialectReply(200, words) };
 }
 
 /** Builds an error in the format that the published systems share. */
-export function errorReply(code: number, message: string): Refusal {
+export function errorReply(code: number, message: string): DialectRefusal {
   return { status: code, body: { error: { code, message } } };
 }

@@ -2,12 +2,12 @@
 import {
   type Dialect,
   errorReply,
+  evictItemFromCache,
   findLeader,
   findOrder,
-  forgetItem,
   lookUpItem,
-  onlyLine,
   placeOrder,
+  singleOrderLine,
 } from "./dialect.ts";
 
 /**
@@ -59,7 +59,7 @@ export const flask: Dialect = {
     "GET /orders?order_no": (number) => {
       const found = findOrder(number, {
         done: (order) => {
-          const { name: stock_name, quantity } = onlyLine(order);
+          const { name: stock_name, quantity } = singleOrderLine(order);
           return {
             data: { order_no: order.number, stock_name, trade_type: originalTypeSpelling(order), quantity },
           };
@@ -71,7 +71,7 @@ export const flask: Dialect = {
       return { ...found, omitsCustomer: true };
     },
     "GET /rm?stock_name": (stock_name) =>
-      forgetItem(stock_name, (kept) =>
+      evictItemFromCache(stock_name, (kept) =>
         kept
           ? { stock_name, message: "removed successfully" }
           : { message: "this stock isn't exist in cache" },

@@ -8,24 +8,38 @@ import { worldFor } from "../../processes/frontend/testing/fake-world.test-suppo
 import { dialectNames } from "../../protocol/dialects.ts";
 import { dialects } from "./all.ts";
 
-const names = ["FishCo", "1", "0", "9".repeat(400), "__proto__", "constructor", ".", "..", "a/b", "%", "\0"];
-const argument = fc.oneof(
-  fc.constantFrom(...names),
+const unusualNames = [
+  "FishCo",
+  "1",
+  "0",
+  "9".repeat(400),
+  "__proto__",
+  "constructor",
+  ".",
+  "..",
+  "a/b",
+  "%",
+  "\0",
+];
+const arbitraryArgument = fc.oneof(
+  fc.constantFrom(...unusualNames),
   fc.string({ unit: anyCharacter }).map((text) => text.toWellFormed()),
 );
-const fields = ["name", "stock_name", "quantity", "qty", "type", "trade_type", "lines", "__proto__"];
-const field = fc.constantFrom(...fields);
-const value = fc.oneof(
+const bodyFieldNames = ["name", "stock_name", "quantity", "qty", "type", "trade_type", "lines", "__proto__"];
+const arbitraryFieldName = fc.constantFrom(...bodyFieldNames);
+const arbitraryFieldValue = fc.oneof(
   fc.constantFrom("FishCo", "Buy", "buy", "1", 1, 0, -1, 1e9),
   fc.jsonValue({ maxDepth: 2 }),
 );
-const body = fc.oneof(
-  fc.array(fc.tuple(field, value)).map((fields) => JSON.stringify(Object.fromEntries(fields))),
+const arbitraryBody = fc.oneof(
+  fc
+    .array(fc.tuple(arbitraryFieldName, arbitraryFieldValue))
+    .map((fields) => JSON.stringify(Object.fromEntries(fields))),
   fc.json({ maxDepth: 2 }),
 );
 
 /** Builds the URL of a dialect's route, with `text` as its path or query parameter. */
-function urlOf(request: string, text: string): string {
+function buildRouteUrl(request: string, text: string): string {
   const escaped = encodeURIComponent(text);
   const path = request.slice(request.indexOf("/"));
   return path.includes(":") ? path.replace(/:\w+$/, escaped) : `${path}=${escaped}`;
@@ -36,16 +50,21 @@ for (const dialect of dialectNames) {
     const world = await worldFor(t, { dialect });
     const requests = Object.keys(dialects[dialect].answers);
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...requests), argument, body, async (request, text, sent) => {
-        const method = request.slice(0, request.indexOf(" "));
-        const reply = await fetch(world.url + urlOf(request, text), {
-          method,
-          ...(method === "POST" && { body: Buffer.from(sent) }),
-        });
-        const told = await reply.text();
-        assert.ok(reply.status < 500, `${reply.status}: ${told}`);
-        if (reply.headers.get("content-type")?.startsWith("application/json")) JSON.parse(told);
-      }),
+      fc.asyncProperty(
+        fc.constantFrom(...requests),
+        arbitraryArgument,
+        arbitraryBody,
+        async (request, text, sent) => {
+          const method = request.slice(0, request.indexOf(" "));
+          const reply = await fetch(world.url + buildRouteUrl(request, text), {
+            method,
+            ...(method === "POST" && { body: Buffer.from(sent) }),
+          });
+          const told = await reply.text();
+          assert.ok(reply.status < 500, `${reply.status}: ${told}`);
+          if (reply.headers.get("content-type")?.startsWith("application/json")) JSON.parse(told);
+        },
+      ),
       { numRuns: byDepth(40, 80, 400) },
     );
   });

@@ -1,16 +1,16 @@
 /** The requests and replies of "Pygmy", a published book store. Each `GET /buy` places an order for one copy. */
 import {
-  type Action,
   changeItem,
   type Dialect,
+  type DialectAction,
+  type DialectRequestData,
+  evictItemFromCache,
+  evictTopicFromCache,
   fixedReply,
-  forgetItem,
-  forgetTopic,
   type Item,
-  isId,
+  isItemId,
   lookUpItem,
   placeOrder,
-  type RequestData,
   searchTopic,
 } from "./dialect.ts";
 
@@ -24,26 +24,26 @@ const toBookList = (items: readonly Item[]) => ({
   }),
 });
 
-const searchBooks = (topic: string): Action => searchTopic(topic, { done: toBookList });
+const searchBooks = (topic: string): DialectAction => searchTopic(topic, { done: toBookList });
 
 const bookReplyMapping = {
   done: (book: Item) => toBookList([book]),
   refused: { "item-not-found": { status: 200, body: toBookList([]) } },
 };
 
-const lookUpBook = (item: string): Action => lookUpItem(item, bookReplyMapping);
+const lookUpBook = (item: string): DialectAction => lookUpItem(item, bookReplyMapping);
 
 /**
  * Changes a book's stock or cost. In the original system, one catalog passed each update on to the other. Here the
  * replicated log updates all catalogs.
  */
-function update(item: string, { body: { delta, cost }, currency }: RequestData): Action {
+function updateBook(item: string, { body: { delta, cost }, currency }: DialectRequestData): DialectAction {
   if (delta === undefined && cost === undefined) return lookUpBook(item);
   return changeItem(item, { delta, price: cost }, currency, bookReplyMapping);
 }
 
-function buy(item: string): Action {
-  const line = { quantity: 1, ...(isId(item) ? { id: Number(item) } : { name: item }) };
+function buyBook(item: string): DialectAction {
+  const line = { quantity: 1, ...(isItemId(item) ? { id: Number(item) } : { name: item }) };
   return placeOrder(
     { lines: [line] },
     {
@@ -61,10 +61,10 @@ export const pygmy: Dialect = {
     "GET /lookup?item": lookUpBook,
     "GET /query?topic": searchBooks,
     "GET /query?item": lookUpBook,
-    "GET /buy?item": buy,
-    "POST /update?item": update,
-    "GET /invalidate?topic": (topic) => forgetTopic(topic, "Successfully invalidated topic"),
-    "GET /invalidate?item": (item) => forgetItem(item, () => "Successfully invalidated item"),
+    "GET /buy?item": buyBook,
+    "POST /update?item": updateBook,
+    "GET /invalidate?topic": (topic) => evictTopicFromCache(topic, "Successfully invalidated topic"),
+    "GET /invalidate?item": (item) => evictItemFromCache(item, () => "Successfully invalidated item"),
     "GET /heartbeat": () => fixedReply("Heartbeat successful!"),
   },
 };

@@ -2,7 +2,14 @@
  * The requests and replies of the published toy store. Its clients compare the whole reply to `GET /orders/<number>`
  * with what they ordered.
  */
-import { type Dialect, findOrder, forgetItem, lookUpItem, onlyLine, placeOrder } from "./dialect.ts";
+import {
+  type Dialect,
+  evictItemFromCache,
+  findOrder,
+  lookUpItem,
+  placeOrder,
+  singleOrderLine,
+} from "./dialect.ts";
 
 /** What the original toy store replied when its leader had crashed. */
 const leaderCrashedReply = { status: 500, body: { error: "Internal Server Error" } };
@@ -21,11 +28,11 @@ export const toystore: Dialect = {
     "GET /orders/:number": (number) =>
       findOrder(number, {
         done: (order) => {
-          const { name, quantity: qty } = onlyLine(order);
+          const { name, quantity: qty } = singleOrderLine(order);
           return { number: order.number, name, qty };
         },
       }),
     "DELETE /delete/:name": (name) =>
-      forgetItem(name, () => ({ message: `Item ${name} deleted from cache` })),
+      evictItemFromCache(name, () => ({ message: `Item ${name} deleted from cache` })),
   },
 };

@@ -4,13 +4,13 @@ import type { RulesNotice } from "../../protocol/service.ts";
 import { type ExportTable, exportTypes } from "./exports/export-table.ts";
 import type { AccessRule } from "./request/caller.ts";
 import { allowOperators } from "./request/caller.ts";
-import { reject, respondProblem } from "./request/http-context.ts";
+import { rejectRequest, respondProblem } from "./request/http-context.ts";
 import type { Problem } from "./request/problem.ts";
-import { mediaTypes, type Route } from "./route.ts";
+import { type Route, replySchemasByMediaType } from "./route.ts";
 import { oneOfWords, time } from "./schemas/fields.ts";
 import type { Entries, ValuesOf } from "./schemas/reader.ts";
 import { string } from "./schemas/replies.ts";
-import { parameter, queryReader } from "./schemas/url.ts";
+import { createQueryParser, parameter } from "./schemas/url.ts";
 
 const formatParameter = parameter(
   "The whole table instead of a page, for spreadsheets and programs. Needs the token, or a key with the scope `read`. An export of orders takes every filter of the list; others take only `since`, `until` and `decimal`, where the call has them.",
@@ -30,22 +30,22 @@ export function withExport<Part, const Query extends Entries>(
   allow: AccessRule | ((options: ValuesOf<Query>) => AccessRule) = allowOperators("read"),
   refusal?: (options: Parameters<typeof table>[2], rules: RulesNotice | undefined) => Problem | undefined,
 ): Route<Part> {
-  const readQuery = queryReader<Entries>({ format: formatParameter, ...query });
+  const readQuery = createQueryParser<Entries>({ format: formatParameter, ...query });
   const files = Object.values(exportTypes).map((type) => [type.replace(/;.*/, ""), string]);
   return {
     ...list,
     query: { ...query, ...list.query, format: formatParameter },
     errors: [...(list.errors ?? []), "out-of-range"],
-    reply: { ...mediaTypes(list.reply), ...Object.fromEntries(files) },
+    reply: { ...replySchemasByMediaType(list.reply), ...Object.fromEntries(files) },
     serve(http, segment, text, context, part) {
       if (!/(?:^|&)format=/.test(text)) return list.serve(http, segment, text, context, part);
       const options = readQuery(text);
-      if ("status" in options) return reject(http, options);
+      if ("status" in options) return rejectRequest(http, options);
       const values = options.value as Parameters<typeof table>[2];
       const lacking = http.caller.lacks(typeof allow === "function" ? allow(values) : allow);
       if (lacking !== undefined) return respondProblem(http, lacking);
       const refused = refusal?.(values, context.replicas.rules);
-      return refused === undefined ? context.exports.send(http, table, values) : reject(http, refused);
+      return refused === undefined ? context.exports.send(http, table, values) : rejectRequest(http, refused);
     },
   };
 }

@@ -1,7 +1,7 @@
 /** What a feature adds to the HTTP API. Each folder of routes/ exports this as `api`, and routes/index.ts lists them. */
 
 import type { JournalChange } from "../../app/schema.ts";
-import type { Family } from "../../lib/metric.ts";
+import type { MetricFamily } from "../../lib/metric.ts";
 import type { Sample } from "../../protocol/metrics.ts";
 import type { ProcessStatus } from "../../protocol/process.ts";
 import type { Gate } from "./request/caller.ts";
@@ -41,7 +41,7 @@ export interface FeatureApi<Part = never, Started = unknown> extends Partial<Vie
   /** The feature-specific fields that the change feed shows for each kind of change. */
   readonly changes?: { readonly [Kind in JournalChange["kind"] | "change-carried"]?: Entries };
   /** The feature's metrics, keyed by name. The counters of its routes are not listed here. */
-  readonly metrics?: Readonly<Record<string, Family>>;
+  readonly metrics?: Readonly<Record<string, MetricFamily>>;
   /** The webhook requests that Bazaar sends for this feature, in the format of OpenAPI's `webhooks` section. */
   readonly sends?: Readonly<Record<string, object>>;
 }
@@ -53,7 +53,7 @@ export interface FeatureApi<Part = never, Started = unknown> extends Partial<Vie
 export const featureApi = <Part = unknown>(api: FeatureApi<Part, Part>): FeatureApi => api;
 
 /** Collects all kinds of errors that the service can return, keyed by their `reason`. */
-export function errorKinds(apis: readonly FeatureApi[]): ReadonlyMap<string, ErrorKind> {
+export function collectErrorKinds(apis: readonly FeatureApi[]): ReadonlyMap<string, ErrorKind> {
   const refusals = apis.flatMap(({ refusals = {} }) =>
     Object.entries(refusals).map(([reason, view]) => ({ ...view, reason })),
   );

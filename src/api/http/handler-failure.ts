@@ -10,7 +10,7 @@ import type { Call } from "./route.ts";
  * Logs the exception, and answers the request with the error `internal`. `what` names the failed operation, such as
  * "import", and `advice` is a sentence that tells the client what to do.
  */
-export function answerFailure(
+export function respondHandlerFailure(
   { context, http }: Pick<Call, "context" | "http">,
   error: unknown,
   what: string,

@@ -9,13 +9,13 @@ import { type IdentifiedCommand, requiredRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { accessSince } from "../../market/versions.ts";
-import { type Consistency, consistencyOf } from "./reads/consistency.ts";
+import { type Consistency, parseConsistency } from "./reads/consistency.ts";
 import type { AccessRule } from "./request/caller.ts";
-import { hasRules } from "./request/has-rules.ts";
-import { type HttpContext, type NodeHttpContext, reject } from "./request/http-context.ts";
+import { hasRulesVersion } from "./request/has-rules.ts";
+import { type HttpContext, type NodeHttpContext, rejectRequest } from "./request/http-context.ts";
 import { readJson } from "./request/json-body.ts";
-import { type ChangeCounter, type ChangeCounts, countsOf } from "./request/metrics.ts";
-import { type ErrorKind, type Problem, type Reason, unsupported } from "./request/problem.ts";
+import { type ChangeCounter, type ChangeCounts, getChangeCounts } from "./request/metrics.ts";
+import { type ErrorKind, type Problem, type Reason, rulesVersionProblem } from "./request/problem.ts";
 import type { RouteContext } from "./route-context.ts";
 import { text } from "./schemas/fields.ts";
 import {
@@ -27,7 +27,7 @@ import {
   readValue,
   type ValuesOf,
 } from "./schemas/reader.ts";
-import { type PathParameter, queryReader, readSegment } from "./schemas/url.ts";
+import { createQueryParser, decodePathSegment, type PathParameter } from "./schemas/url.ts";
 import type { ChangeContext } from "./writes/change-context.ts";
 import { type AnswerOptions, readChangeBody, submitChange } from "./writes/submit-change.ts";
 
@@ -75,7 +75,7 @@ interface RouteDescription {
   readonly hasPosition?: true;
 }
 
-interface Request<Parameter, Query, Body, Direct> {
+interface RequestDescription<Parameter, Query, Body, Direct> {
   readonly parameter?: PathParameter<Parameter>;
   /** The query parameters. Every route that reads the market's state must set this, even if only to `{}`. */
   readonly query?: Query;
@@ -86,7 +86,9 @@ interface Request<Parameter, Query, Body, Direct> {
 }
 
 /** A route with its handler. `Part` is the state that the route's feature keeps in each front-end. */
-export interface Route<Part = unknown> extends RouteDescription, Request<unknown, Entries, unknown, boolean> {
+export interface Route<Part = unknown>
+  extends RouteDescription,
+    RequestDescription<unknown, Entries, unknown, boolean> {
   readonly method: Method;
   /**
    * The URL pattern. It has at most one parameter, as in `/orders/:number/cancel`. `{items}` stands for the market's
@@ -112,12 +114,12 @@ export const noBody = object("this request", {});
 
 const noParameter = { value: undefined };
 
-function readParameter(
+function readPathParameter(
   parameter: Route["parameter"],
   segment: string,
 ): { readonly value: unknown } | Problem {
   if (parameter === undefined) return noParameter;
-  const decoded = readSegment(segment);
+  const decoded = decodePathSegment(segment);
   return typeof decoded === "string" ? parameter.read(decoded) : decoded;
 }
 
@@ -130,7 +132,7 @@ export function route<
 >(
   name: `${Method} /${string}`,
   description: RouteDescription &
-    Request<Parameter, Query, Body, Direct> & {
+    RequestDescription<Parameter, Query, Body, Direct> & {
       handle(
         call: Call<Parameter, ValuesOf<Query>, Body, Direct extends true ? HttpContext : NodeHttpContext>,
         part: Part,
@@ -140,19 +142,19 @@ export function route<
   const [method, path] = name.split(" ") as [Method, string];
   const { body: schema, changes, since = 1 } = description;
   const handle = description.handle as (call: Call, part: Part) => void;
-  const readQuery = queryReader<Entries>(description.query ?? {});
+  const readQuery = createQueryParser<Entries>(description.query ?? {});
   const empty = schema !== undefined && v.is(schema, {}) ? {} : undefined;
 
   const serve: Route<Part>["serve"] = (http, segment, queryText, context, part) => {
-    const parameter = readParameter(description.parameter, segment);
-    if ("status" in parameter) return reject(http, parameter);
+    const parameter = readPathParameter(description.parameter, segment);
+    if ("status" in parameter) return rejectRequest(http, parameter);
     const query = readQuery(queryText);
-    if ("status" in query) return reject(http, query);
-    const consistency = consistencyOf(query.value, context.restorations);
-    if ("status" in consistency) return reject(http, consistency);
+    if ("status" in query) return rejectRequest(http, query);
+    const consistency = parseConsistency(query.value, context.restorations);
+    if ("status" in consistency) return rejectRequest(http, consistency);
     const proceed = (body: unknown): void => {
-      const early = unsupported(context.replicas.rules, since);
-      if (early !== undefined) return reject(http, early);
+      const early = rulesVersionProblem(context.replicas.rules, since);
+      if (early !== undefined) return rejectRequest(http, early);
       if (changes !== undefined) http.peer?.protectFromEviction?.();
       const call = {
         http,
@@ -168,7 +170,7 @@ export function route<
     if (schema === undefined) return proceed(undefined);
     const check = (given: unknown): void => {
       const body = readValue(schema, given);
-      return "status" in body ? reject(http, body) : proceed(body.value);
+      return "status" in body ? rejectRequest(http, body) : proceed(body.value);
     };
     return changes === undefined
       ? readJson(http, check, { empty })
@@ -186,8 +188,8 @@ export type NewCommand = WithoutId<IdentifiedCommand>;
 export type AnyCall = Call<unknown, unknown, unknown, HttpContext>;
 
 /** Returns the outcome counters of the call's route. */
-export function outcomesOf({ context, route: { changes, path } }: AnyCall): ChangeCounts {
-  return countsOf(context.metrics, present(changes, `the changes of ${path}`).counter);
+export function getOutcomeCounts({ context, route: { changes, path } }: AnyCall): ChangeCounts {
+  return getChangeCounts(context.metrics, present(changes, `the changes of ${path}`).counter);
 }
 
 interface SubmitOptions extends AnswerOptions {
@@ -198,14 +200,14 @@ interface SubmitOptions extends AnswerOptions {
 /** Submits the command, and answers the request with the market's reply. */
 export function submit(call: AnyCall, command: NewCommand, options: SubmitOptions = {}): void {
   const { context, http } = call;
-  const by = actorOf(context, http, options.note);
+  const by = actorForCommands(context, http, options.note);
   if (by !== undefined) Object.assign(command, { by });
-  const early = unsupported(context.replicas.rules, requiredRules(command));
-  if (early !== undefined) return reject(http, early);
+  const early = rulesVersionProblem(context.replicas.rules, requiredRules(command));
+  if (early !== undefined) return rejectRequest(http, early);
   return submitChange(
     context,
     http,
-    outcomesOf(call),
+    getOutcomeCounts(call),
     ({ id }) => Object.assign(command, { id: id(0) }),
     options,
   );
@@ -215,19 +217,19 @@ export function submit(call: AnyCall, command: NewCommand, options: SubmitOption
  * Returns the actor (API key, buyer and note) to record in the request's commands. Older rules versions record no
  * actors, so there the result is undefined, unless there is a note, which they refuse.
  */
-export function actorOf(
+export function actorForCommands(
   { replicas }: ChangeContext,
   { caller: { actor } }: HttpContext,
   note?: string,
 ): Actor | undefined {
   if (note !== undefined) return { ...actor, note };
-  return hasRules(replicas.rules, accessSince) ? actor : undefined;
+  return hasRulesVersion(replicas.rules, accessSince) ? actor : undefined;
 }
 
 /** The optional body field `note` of requests that change the stock. */
 export const noteField = { note: optional(describe("Why the stock changes. The feed shows it.", text)) };
 
 /** Returns a route's reply schemas keyed by media type. A single schema counts as `application/json`. */
-export function mediaTypes(reply: Route["reply"]): Readonly<Record<string, Reader>> {
+export function replySchemasByMediaType(reply: Route["reply"]): Readonly<Record<string, Reader>> {
   return "~run" in reply ? { "application/json": reply as Reader } : reply;
 }

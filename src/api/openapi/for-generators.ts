@@ -28,36 +28,36 @@ export function adaptForGenerators(document: Fields): Fields {
       return mapValues(node, (field) => (field === false ? { not: {} } : visit(field)));
     const { oneOf, ...own } = node;
     // A `oneOf` inside `not` is only a constraint. Generators make no class from it, so it is left unchanged.
-    if (!Array.isArray(oneOf) || key === "not") return withFormat(mapValues(node, visit));
+    if (!Array.isArray(oneOf) || key === "not") return addIntegerFormat(mapValues(node, visit));
     // A `oneOf` beside `properties` is not a union of types: it only says which of the fields may be combined.
     if ("properties" in own) return { ...mapValues(own, visit), allOf: [{ oneOf }] };
-    return mapValues({ ...merge(oneOf, schemas), ...own, allOf: [{ anyOf: oneOf }] }, visit);
+    return mapValues({ ...mergeSchemas(oneOf, schemas), ...own, allOf: [{ anyOf: oneOf }] }, visit);
   };
   return visit(document) as Fields;
 }
 
-function withFormat(schema: Fields): Fields {
+function addIntegerFormat(schema: Fields): Fields {
   if (![schema.type].flat().includes("integer")) return schema;
   const isSmall = Number(schema.minimum) >= -int32Max && Number(schema.maximum) <= int32Max;
   return { ...schema, format: isSmall ? "int32" : "int64" };
 }
 
 /** Lists the alternatives of a union schema, resolving `$ref` and flattening nested unions. */
-function alternativesOf(schema: Fields, named: NamedSchemas): readonly Fields[] {
+function flattenUnion(schema: Fields, named: NamedSchemas): readonly Fields[] {
   const { $ref, oneOf } = schema;
-  if (typeof $ref === "string") return alternativesOf(present(named[$ref.replace(/.*\//, "")], $ref), named);
-  return Array.isArray(oneOf) ? oneOf.flatMap((each) => alternativesOf(each, named)) : [schema];
+  if (typeof $ref === "string") return flattenUnion(present(named[$ref.replace(/.*\//, "")], $ref), named);
+  return Array.isArray(oneOf) ? oneOf.flatMap((each) => flattenUnion(each, named)) : [schema];
 }
 
 /** Merges the schemas into one that accepts every value that any of them accepts. */
-function merge(schemas: readonly Fields[], named: NamedSchemas): Fields {
-  const forms = schemas.flatMap((schema) => alternativesOf(schema, named));
+function mergeSchemas(schemas: readonly Fields[], named: NamedSchemas): Fields {
+  const forms = schemas.flatMap((schema) => flattenUnion(schema, named));
   const type = forms[0]?.type;
   if (forms.some((form) => form.type !== type)) return {};
   if (type === "array")
     return {
       type,
-      items: mergeField(
+      items: mergeFieldSchemas(
         forms.map(({ items }) => items as Fields),
         named,
       ),
@@ -67,7 +67,7 @@ function merge(schemas: readonly Fields[], named: NamedSchemas): Fields {
   const fields = Map.groupBy(entries, ([name]) => name);
   const properties = Array.from(fields, ([name, variants]) => [
     name,
-    mergeField(
+    mergeFieldSchemas(
       variants.map(([, schema]) => schema),
       named,
     ),
@@ -82,8 +82,8 @@ function merge(schemas: readonly Fields[], named: NamedSchemas): Fields {
  * Merges the schemas that one field has in a union's alternatives. If they are all equal, that schema is kept. An
  * `enum` is dropped, because later versions may add alternatives.
  */
-function mergeField(variants: readonly Fields[], named: NamedSchemas): Fields {
+function mergeFieldSchemas(variants: readonly Fields[], named: NamedSchemas): Fields {
   const shapes = variants.map(({ description: _, enum: __, ...shape }) => shape);
   const isShared = new Set(shapes.map((shape) => JSON.stringify(shape))).size === 1;
-  return isShared ? present(shapes[0], "a variant") : merge(variants, named);
+  return isShared ? present(shapes[0], "a variant") : mergeSchemas(variants, named);
 }

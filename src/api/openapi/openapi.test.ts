@@ -10,7 +10,7 @@ import { runInNewContext } from "node:vm";
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { shareWorld } from "../../processes/frontend/testing/fake-world.test-support.ts";
-import { isTime } from "../http/schemas/reader.test-support.ts";
+import { isValidTime } from "../http/schemas/reader.test-support.ts";
 import { addKey, jsonRequest, localTokenHeaders } from "../routes/access/access.test-support.ts";
 
 type Schema = Readonly<Record<string, unknown>>;
@@ -21,26 +21,40 @@ interface Parameter {
   readonly schema: Schema;
 }
 
-interface Call {
+interface OpenApiOperation {
   readonly parameters: Parameter[];
   readonly requestBody?: { readonly content: { readonly "application/json": { readonly schema: Schema } } };
 }
 
-interface Description {
-  readonly paths: Readonly<Record<string, Readonly<Record<string, Call>>>>;
+interface OpenApiDocument {
+  readonly paths: Readonly<Record<string, Readonly<Record<string, OpenApiOperation>>>>;
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
 /** The schema published by the OpenAPI Initiative (spec.openapis.org/oas/3.1/schema). */
-const official = new URL("../../../test/schemas/openapi-3.1.json", import.meta.url);
+const officialSchemaUrl = new URL("../../../test/schemas/openapi-3.1.json", import.meta.url);
 
-const values = ["", "0", "1", "5", "1000", "1001", "-1", "1.5", "x", "stale", "a\0b", "é", "x".repeat(129)];
+const sampleQueryValues = [
+  "",
+  "0",
+  "1",
+  "5",
+  "1000",
+  "1001",
+  "-1",
+  "1.5",
+  "x",
+  "stale",
+  "a\0b",
+  "é",
+  "x".repeat(129),
+];
 
-const fish = { name: "FishCo", quantity: 1 };
-const noHold = "0".repeat(32);
+const fishOrder = { name: "FishCo", quantity: 1 };
+const unknownHoldId = "0".repeat(32);
 
 /** Converts a query parameter's text to the type that its schema expects. */
-function typed(value: string, { type }: Schema): unknown {
+function toSchemaType(value: string, { type }: Schema): unknown {
   return type === "integer" && /^-?[0-9.]+$/.test(value) ? Number(value) : value;
 }
 
@@ -49,11 +63,11 @@ describe("the OpenAPI document", () => {
   const ignored = Object.fromEntries(
     ["uri", "uri-reference", "email", "media-range", "regex", "int32", "int64"].map((name) => [name, true]),
   );
-  const ajv = new Ajv2020({ strict: false, formats: { ...ignored, "date-time": isTime } });
+  const ajv = new Ajv2020({ strict: false, formats: { ...ignored, "date-time": isValidTime } });
   const world = shareWorld({ catalogs: 1, allowsPrivateWebhooks: true });
-  let api: Description;
+  let api: OpenApiDocument;
   before(async () => {
-    api = (await (await fetch(`${world.url}/openapi.json`)).json()) as Description;
+    api = (await (await fetch(`${world.url}/openapi.json`)).json()) as OpenApiDocument;
     ajv.addSchema(api, "api");
   });
 
@@ -64,7 +78,7 @@ describe("the OpenAPI document", () => {
   }
 
   longTest("the published document is valid OpenAPI 3.1", () => {
-    const validate = ajv.compile(JSON.parse(readFileSync(official, "utf8")) as Schema);
+    const validate = ajv.compile(JSON.parse(readFileSync(officialSchemaUrl, "utf8")) as Schema);
     assert.ok(validate(api), ajv.errorsText(validate.errors));
     for (const [name, schema] of Object.entries(api.components.schemas)) {
       assert.ok(ajv.validateSchema(schema), `${name}: ${ajv.errorsText()}`);
@@ -94,9 +108,9 @@ describe("the OpenAPI document", () => {
 
   test("the OpenAPI request schemas reject invalid combinations of fields, such as both a name and lines in an order", () => {
     const cases = [
-      ["NewOrder", { ...fish, type: "sell", minPriceMinor: 1 }, { ...fish, minPriceMinor: 1 }],
-      ["NewOrder", { lines: [fish, { id: 2, quantity: 1 }] }, { ...fish, lines: [fish] }],
-      ["NewWaitingListEntry", fish, { ...fish, sku: "7" }],
+      ["NewOrder", { ...fishOrder, type: "sell", minPriceMinor: 1 }, { ...fishOrder, minPriceMinor: 1 }],
+      ["NewOrder", { lines: [fishOrder, { id: 2, quantity: 1 }] }, { ...fishOrder, lines: [fishOrder] }],
+      ["NewWaitingListEntry", fishOrder, { ...fishOrder, sku: "7" }],
       ["HoldRelease", { customer: "ada" }, {}],
     ] as const;
     for (const [name, valid, invalid] of cases) {
@@ -130,8 +144,10 @@ describe("the OpenAPI document", () => {
         );
         const given = example(schema, "", "FishCo");
         const body = typeof given === "string" ? given : JSON.stringify(given);
-        const hold = path.startsWith("/holds/{") ? (await world.post("/holds", fish)).body.data.id : "";
-        const order = path.includes("{number}") ? (await world.post("/orders", fish)).body.data.number : 0;
+        const hold = path.startsWith("/holds/{") ? (await world.post("/holds", fishOrder)).body.data.id : "";
+        const order = path.includes("{number}")
+          ? (await world.post("/orders", fishOrder)).body.data.number
+          : 0;
         if (path.includes("/fulfillments/"))
           await world.post(`/orders/${order}/fulfillments`, {}, localTokenHeaders);
         if (path.includes("/refunds/")) await world.post(`/orders/${order}/cancel`, {}, localTokenHeaders);
@@ -158,7 +174,7 @@ describe("the OpenAPI document", () => {
       const tried = Object.entries(api.paths).flatMap(([path, { get }]) =>
         (get?.parameters ?? [])
           .filter((parameter) => parameter.in === "query")
-          .flatMap((parameter) => values.map((value) => ({ path, parameter, value })))
+          .flatMap((parameter) => sampleQueryValues.map((value) => ({ path, parameter, value })))
           .filter(({ parameter: { name }, value }) => {
             // A cursor is opaque, so its schema can only say that it is a string.
             if (name === "after" && path !== "/orders") return false;
@@ -169,9 +185,9 @@ describe("the OpenAPI document", () => {
       assert.ok(tried.length > 100);
       const wrong = await Promise.all(
         tried.map(async ({ path, parameter: { name, schema }, value }) => {
-          const url = `${path.replace("{id}", noHold).replace(/{\w+}/, "1")}?${name}=${encodeURIComponent(value)}`;
+          const url = `${path.replace("{id}", unknownHoldId).replace(/{\w+}/, "1")}?${name}=${encodeURIComponent(value)}`;
           const taken = (await world.get(url)).status !== 400;
-          return taken === ajv.validate(schema, typed(value, schema))
+          return taken === ajv.validate(schema, toSchemaType(value, schema))
             ? []
             : [`${path} ${name}=${value}: ${taken}`];
         }),
@@ -185,7 +201,7 @@ describe("the OpenAPI document", () => {
     const lines = [{ id: 1, quantity: 1 }];
     const orders = [{ lines }, { name: "FishCo", quantity: 1_000_000 }];
     const number = placed.body.data.order_number;
-    const held = await world.post("/holds", { ...fish, customer: "carla" });
+    const held = await world.post("/holds", { ...fishOrder, customer: "carla" });
     const hold = `/holds/${held.body.data.id}`;
     const replies = [
       ["POST", "/holds", "/holds", held],
@@ -193,7 +209,7 @@ describe("the OpenAPI document", () => {
       ["DELETE", "/holds/{id}", hold, await world.get(hold, { method: "DELETE" })],
       ["DELETE", "/holds/{id}", hold, await world.get(hold, { method: "DELETE" })],
       ["GET", "/holds/{id}", hold],
-      ["GET", "/holds/{id}", `/holds/${noHold}`],
+      ["GET", "/holds/{id}", `/holds/${unknownHoldId}`],
       ["POST", "/orders", "/orders", placed],
       ["POST", "/orders", "/orders", await world.post("/orders", { name: "FishCo" })],
       ["POST", "/orders/batch", "/orders/batch", await world.post("/orders/batch", { orders })],

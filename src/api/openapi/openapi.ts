@@ -5,11 +5,11 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
 import type { Dialect } from "../dialects/dialect.ts";
 import type { FeatureApi } from "../http/feature-api.ts";
-import { errorKinds } from "../http/feature-api.ts";
+import { collectErrorKinds } from "../http/feature-api.ts";
 import type { AccessRule } from "../http/request/caller.ts";
 import type { ErrorKind, Reason } from "../http/request/problem.ts";
 import { requestIdPattern } from "../http/request/request-id.ts";
-import { mediaTypes, type Route } from "../http/route.ts";
+import { type Route, replySchemasByMediaType } from "../http/route.ts";
 import type { Entries, Fields, Reader } from "../http/schemas/reader.ts";
 import { describe } from "../http/schemas/reader.ts";
 import {
@@ -24,7 +24,7 @@ import {
   timestamp,
 } from "../http/schemas/replies.ts";
 import { adaptForGenerators } from "./for-generators.ts";
-import { jsonSchema, type NamedSchemas } from "./json-schema.ts";
+import { convertToJsonSchema, type NamedSchemas } from "./json-schema.ts";
 import { groupByTopic } from "./topics.ts";
 
 export interface DescribedMarket {
@@ -32,7 +32,7 @@ export interface DescribedMarket {
   readonly dialect?: Dialect | undefined;
 }
 
-const headers = {
+const replyHeaderDescriptions = {
   "Server-Timing": "Milliseconds that each tier took: `frontend`, `order`, `catalog`.",
   "Bazaar-Position": "The log position of the state that the answer shows.",
   "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. A hit is as fresh as a miss.",
@@ -43,20 +43,24 @@ const headers = {
   "X-Request-Id": "The request's own id, also in an error. With `--access-log`, a new one if it had none.",
 } as const;
 
-function headersOf({ changes, query, hasPosition }: Route<never>): readonly (keyof typeof headers)[] {
+function replyHeaderNames({
+  changes,
+  query,
+  hasPosition,
+}: Route<never>): readonly (keyof typeof replyHeaderDescriptions)[] {
   if (changes) return ["Server-Timing", "Bazaar-Position", "Idempotency-Key", "Idempotent-Replayed"];
   if (query) return ["Server-Timing", "Bazaar-Position", "X-Cache"];
   return hasPosition ? ["Server-Timing", "Bazaar-Position"] : ["Server-Timing"];
 }
 
-const keyParameter = {
+const idempotencyKeyParameter = {
   name: "Idempotency-Key",
   in: "header",
   description: "Makes a retry safe. The reply returns it, or a new key if the request had none.",
   schema: { type: "string", minLength: 1, maxLength: requestLimits.keyCharacters },
 };
 
-const idParameter = {
+const requestIdParameter = {
   name: "X-Request-Id",
   in: "header",
   description: `Names the request in its reply and in the access log. It is ignored unless it matches \`${requestIdPattern.source}\`.`,
@@ -66,24 +70,24 @@ const idParameter = {
 const toPascalCase = (name: string): string =>
   (name.match(/[a-z]+/gi) ?? []).map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join("");
 
-const content = (types: Readonly<Record<string, Reader>>): Fields =>
+const toContentObject = (types: Readonly<Record<string, Reader>>): Fields =>
   Object.fromEntries(Object.entries(types).map(([type, schema]) => [type, { schema }]));
 
 /** The schema of a discriminated union, whose members generated clients tell apart by `property`. */
-const union = (property: string, members: readonly Reader[]): Reader =>
+const discriminatedUnion = (property: string, members: readonly Reader[]): Reader =>
   rawJsonSchema({ oneOf: members, description: `\`${property}\` tells which. Later versions may add more.` });
 
-function errorReply(kinds: readonly ErrorKind[]): Reader {
+function errorReplySchema(kinds: readonly ErrorKind[]): Reader {
   const members = kinds.map(({ reason, meaning, facts }) =>
     namedSchema(
       `${toPascalCase(reason)}Error`,
       describe(meaning, reply({ code: integer, reason: stringEnum(reason), message: string, ...facts })),
     ),
   );
-  return reply({ error: union("reason", members) });
+  return reply({ error: discriminatedUnion("reason", members) });
 }
 
-const tokenErrors: readonly Reason[] = [
+const accessErrors: readonly Reason[] = [
   "unauthorized",
   "invalid-token",
   "forbidden",
@@ -101,15 +105,15 @@ const idempotencyErrors: readonly Reason[] = [
  * Every write route lists these statuses, even if it never sends them, because previously generated clients may refer
  * to them.
  */
-const changeStatuses = [404, 409];
+const writeRouteStatuses = [404, 409];
 
-function reasonsOf(route: Route<never>): readonly string[] {
+function possibleErrorReasons(route: Route<never>): readonly string[] {
   const { allow, body, unreadBody, query, changes, errors = [], refusalsOf = [] } = route;
   const submitted: readonly string[] = [...(changes?.commands ?? []), ...refusalsOf];
   const commands = schema.commands.filter(({ name }) => submitted.includes(name));
   return [
     "malformed",
-    ...(allow.strangers === "private" ? [] : tokenErrors),
+    ...(allow.strangers === "private" ? [] : accessErrors),
     ...((body ?? unreadBody) ? bodyErrors : []),
 
     ...(query?.atLeast ? ["position-lost"] : []),
@@ -120,23 +124,28 @@ function reasonsOf(route: Route<never>): readonly string[] {
 }
 
 function errorResponses(route: Route<never>, kinds: ReadonlyMap<string, ErrorKind>): Fields {
-  const errors = reasonsOf(route);
+  const errors = possibleErrorReasons(route);
   const possible = [...kinds.values()].filter(({ reason }) => errors.includes(reason));
-  const statuses = [...possible.map(({ status }) => status), ...(route.changes ? changeStatuses : [])];
+  const statuses = [...possible.map(({ status }) => status), ...(route.changes ? writeRouteStatuses : [])];
   const responses = statuses.map((status) => {
     const own = possible.filter((kind) => kind.status === status);
     const description = own.map(({ reason }) => reason).join(", ") || "Not sent by this version.";
     return [
       status,
-      { description, content: content(mediaTypes(own.length === 0 ? anyError : errorReply(own))) },
+      {
+        description,
+        content: toContentObject(
+          replySchemasByMediaType(own.length === 0 ? anyError : errorReplySchema(own)),
+        ),
+      },
     ];
   });
   return Object.fromEntries(responses);
 }
 
-function parameters({ path, parameter, query = {}, changes, body }: Route<never>): readonly object[] {
+function describeParameters({ path, parameter, query = {}, changes, body }: Route<never>): readonly object[] {
   const inQuery = Object.entries(query).map(([name, entry]) => {
-    const { description, ...schema } = jsonSchema(entry);
+    const { description, ...schema } = convertToJsonSchema(entry);
     return { name, in: "query", description, schema };
   });
   const inPath = parameter && {
@@ -145,7 +154,12 @@ function parameters({ path, parameter, query = {}, changes, body }: Route<never>
     required: true,
     schema: parameter.schema,
   };
-  return [...inQuery, ...(inPath ? [inPath] : []), ...((changes ?? body) ? [keyParameter] : []), idParameter];
+  return [
+    ...inQuery,
+    ...(inPath ? [inPath] : []),
+    ...((changes ?? body) ? [idempotencyKeyParameter] : []),
+    requestIdParameter,
+  ];
 }
 
 const anonymousAccessTexts = {
@@ -155,7 +169,7 @@ const anonymousAccessTexts = {
   never: "Strangers may not call it.",
 } as const;
 
-function describeAllow({ keys, buyers, strangers }: AccessRule): string {
+function describeAccessRule({ keys, buyers, strangers }: AccessRule): string {
   if (strangers === "private") return "Everybody may call it.";
   const scopes =
     keys === "any"
@@ -164,9 +178,9 @@ function describeAllow({ keys, buyers, strangers }: AccessRule): string {
   return `For ${scopes}${buyers ? ", and for buyers" : ""}. ${anonymousAccessTexts[strangers]}`;
 }
 
-function operation(route: Route<never>, path: string, errors: Fields): Fields {
-  const body = route.body ? mediaTypes(route.body) : route.unreadBody;
-  const sent = [...headersOf(route), "X-Request-Id"].map((name) => [
+function describeOperation(route: Route<never>, path: string, errors: Fields): Fields {
+  const body = route.body ? replySchemasByMediaType(route.body) : route.unreadBody;
+  const sent = [...replyHeaderNames(route), "X-Request-Id"].map((name) => [
     name,
     { $ref: `#/components/headers/${name}` },
   ]);
@@ -174,9 +188,9 @@ function operation(route: Route<never>, path: string, errors: Fields): Fields {
     // For example, `getOrdersByNumber` for `GET /orders/:number`.
     operationId: route.method.toLowerCase() + toPascalCase(path.replace("/:", "/by-")),
     summary: route.summary,
-    parameters: parameters(route),
-    ...(body && { requestBody: { required: !route.isBodyOptional, content: content(body) } }),
-    description: describeAllow(route.allow),
+    parameters: describeParameters(route),
+    ...(body && { requestBody: { required: !route.isBodyOptional, content: toContentObject(body) } }),
+    description: describeAccessRule(route.allow),
     security:
       route.allow.strangers === "private"
         ? []
@@ -185,7 +199,7 @@ function operation(route: Route<never>, path: string, errors: Fields): Fields {
       200: {
         description: "Done.",
         headers: Object.fromEntries(sent),
-        content: content(mediaTypes(route.reply)),
+        content: toContentObject(replySchemasByMediaType(route.reply)),
       },
       ...errors,
     },
@@ -231,7 +245,7 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
       ),
     ),
   );
-  return union("kind", members);
+  return discriminatedUnion("kind", members);
 }
 
 const introduction =
@@ -254,7 +268,7 @@ export function openApiJson(apis: readonly FeatureApi[], market: DescribedMarket
  * are generated from it.
  */
 export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: DescribedMarket): Fields {
-  const kinds = errorKinds(apis);
+  const kinds = collectErrorKinds(apis);
   const paths: Record<string, Fields> = {};
   const routes = [...groupByTopic(apis.flatMap(({ routes }) => routes))].flatMap(([topic, ofTopic]) =>
     ofTopic.map((route) => ({ topic, route })),
@@ -265,17 +279,17 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
     // processes/frontend/server/router.ts).
     const isTaken = path === route.path && path.split("/")[1] === resource;
     const key = (isTaken ? "/-" : "") + path.replace(/:(\w+)/, "{$1}");
-    const made = operation(route, isTaken ? `/own${path}` : path, errorResponses(route, kinds));
+    const made = describeOperation(route, isTaken ? `/own${path}` : path, errorResponses(route, kinds));
     // `x-topic` is used instead of `tags`, because tags would make generators move the operation to a differently named
     // class.
     paths[key] = { ...paths[key], [route.method.toLowerCase()]: { ...made, "x-topic": topic } };
   }
   const schemas: NamedSchemas = {};
-  jsonSchema(
-    [namedSchema("Error", errorReply([...kinds.values()])), namedSchema("Change", changeSchema(apis))],
+  convertToJsonSchema(
+    [namedSchema("Error", errorReplySchema([...kinds.values()])), namedSchema("Change", changeSchema(apis))],
     schemas,
   );
-  const describedHeaders = Object.entries(headers).map(([name, description]) => {
+  const describedHeaders = Object.entries(replyHeaderDescriptions).map(([name, description]) => {
     return [name, { description, schema: { type: "string" } }];
   });
   return {
@@ -283,7 +297,10 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
     info: { title: "Bazaar", version: "1", description: `${introduction}\n\n${describeDialects(dialect)}` },
     "x-items-path": `/${resource}`,
     servers: dialect === undefined ? [{ url: "/" }, { url: "/api" }] : [{ url: "/api" }],
-    ...jsonSchema({ paths, webhooks: Object.assign({}, ...apis.map(({ sends }) => sends)) }, schemas),
+    ...convertToJsonSchema(
+      { paths, webhooks: Object.assign({}, ...apis.map(({ sends }) => sends)) },
+      schemas,
+    ),
     components: {
       schemas,
       headers: Object.fromEntries(describedHeaders),

@@ -4,7 +4,7 @@
  */
 
 /** Maps each topic's title to the first path segments of its routes. */
-const topics: Readonly<Record<string, readonly string[]>> = {
+const pathSegmentsByTopic: Readonly<Record<string, readonly string[]>> = {
   Orders: ["orders", "customers"],
   Shipping: ["to-ship"],
   Holds: ["holds"],
@@ -15,14 +15,14 @@ const topics: Readonly<Record<string, readonly string[]>> = {
   Operation: ["leader", "cluster", "livez", "readyz", "metrics", "openapi.json", "openapi.html"],
 };
 
-/** Groups routes by topic. A first path segment that is not listed in `topics` becomes a topic of its own. */
+/** Groups routes by topic. A first path segment that is not listed in `pathSegmentsByTopic` becomes a topic of its own. */
 export function groupByTopic<Route extends { readonly path: string }>(
   routes: readonly Route[],
 ): ReadonlyMap<string, readonly Route[]> {
-  const groups = new Map(Object.keys(topics).map((title): [string, Route[]] => [title, []]));
+  const groups = new Map(Object.keys(pathSegmentsByTopic).map((title): [string, Route[]] => [title, []]));
   for (const route of routes) {
     const [, word = ""] = route.path.split("/");
-    const [title] = Object.entries(topics).find(([, words]) => words.includes(word)) ?? [word];
+    const [title] = Object.entries(pathSegmentsByTopic).find(([, words]) => words.includes(word)) ?? [word];
     groups.set(title, [...(groups.get(title) ?? []), route]);
   }
   return groups;

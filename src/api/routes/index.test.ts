@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Refusal } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
-import { explainRefusal } from "../http/writes/change-result.ts";
+import { refusalToProblem } from "../http/writes/change-result.ts";
 import { IdempotencyKeys } from "../http/writes/idempotency-keys.ts";
 import { views } from "./index.ts";
 
@@ -13,7 +13,7 @@ const context = {
   hasToken: false,
   idempotencyKeys: new IdempotencyKeys("ab".repeat(32)),
 };
-const refusal = (refused: Refusal) => explainRefusal(context, refused);
+const explain = (refused: Refusal) => refusalToProblem(context, refused);
 
 test("each kind of refusal by the market is converted to the right HTTP status, reason and details", () => {
   const of = { line: 1, id: itemId(3), name: "fox" };
@@ -29,14 +29,14 @@ test("each kind of refusal by the market is converted to the right HTTP status, 
     [{ reason: "name-taken", name: "fox" }, 409, { name: "fox" }],
   ] as const;
   for (const [refused, status, facts] of cases) {
-    const shown = refusal(refused);
+    const shown = explain(refused);
     assert.deepEqual([shown.status, shown.reason, shown.facts], [status, refused.reason, facts]);
   }
 });
 
 test("a refusal for exceeding a limit names the limit and says what to do", () => {
   assert.match(
-    refusal({ reason: "out-of-range", what: "the number of customers" }).message,
+    explain({ reason: "out-of-range", what: "the number of customers" }).message,
     /at most 1,000,000 .* retire the items of past sales/,
   );
   const stocktake = {
@@ -47,8 +47,8 @@ test("a refusal for exceeding a limit names the limit and says what to do", () =
     available: 4,
   } as const;
   assert.match(
-    refusal(stocktake).message,
+    explain(stocktake).message,
     /cannot fall by 9: only 4 units are free\. .* holds, release these/,
   );
-  assert.match(refusal({ ...stocktake, line: 0 }).message, /Ask for fewer/);
+  assert.match(explain({ ...stocktake, line: 0 }).message, /Ask for fewer/);
 });

@@ -4,7 +4,7 @@
 
 import { schema } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
-import type { Family } from "../../lib/metric.ts";
+import type { MetricFamily } from "../../lib/metric.ts";
 import type { FeatureApi } from "../http/feature-api.ts";
 import type { Views } from "../http/writes/change-context.ts";
 import { api as access } from "./access/api.ts";
@@ -67,7 +67,7 @@ export const changeCounters = featureApis.flatMap(({ routes }) =>
 );
 
 /** The Prometheus metrics that the features add to a front-end. */
-export const featureMetrics: Readonly<Record<string, Family>> = Object.assign(
+export const featureMetrics: Readonly<Record<string, MetricFamily>> = Object.assign(
   Object.fromEntries(
     changeCounters.map(({ name, help }) => [name, { type: "counter", labels: ["outcome"], help }]),
   ),

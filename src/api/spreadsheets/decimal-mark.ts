@@ -1,9 +1,9 @@
 /** Finds out whether a comma or a point separates the decimals of a file's numbers. */
 
 import type { FileProblem } from "./cells/file-problem.ts";
-import { type DecimalMark, decimalMarkIn, readNumber } from "./cells/numbers.ts";
+import { type DecimalMark, detectCellDecimalMark, readNumber } from "./cells/numbers.ts";
 import type { TableRecord } from "./cells/table-records.ts";
-import { parseExported } from "./columns/exported-item.ts";
+import { parseExportedCell } from "./columns/exported-item.ts";
 import { numberColumns } from "./columns/item-columns.ts";
 import { type PausableIterable, visitRecords } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -30,7 +30,7 @@ export async function findDecimalMark(
   const rows = await visitRecords(records, pause, ({ line, cells }) => {
     for (const place of places) {
       const cell = cells[place] ?? "";
-      const found = decimalMarkIn(cell);
+      const found = detectCellDecimalMark(cell);
       if (found !== "either") {
         if (found !== undefined) marks.add(found);
         continue;
@@ -41,7 +41,7 @@ export async function findDecimalMark(
       };
       if (place !== columns.get("price")) continue;
       priceMarks.add(/[.,]/.exec(cell)?.[0]);
-      const before = parseExported(cells[columns.get("exported") ?? -1] ?? "")?.priceMinor;
+      const before = parseExportedCell(cells[columns.get("exported") ?? -1] ?? "")?.priceMinor;
       for (const mark of [",", "."] as const)
         if (before && readNumber(cell, { mark, decimals, currency }) === before) exportedMarks.add(mark);
     }

@@ -1,6 +1,6 @@
 /** Converts each record of an imported table to an item row, a skipped row or an error. */
 
-import { tooManyCodePoints } from "../../market/values/names.ts";
+import { exceedsNameLength } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileNotes } from "./cells/file-notes.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
@@ -8,7 +8,7 @@ import type { TableRecord } from "./cells/table-records.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import { type ItemFileRow, type RowCells, type RowFormat, readItemRow } from "./columns/item-row.ts";
 import { endOfTurn, type PausableIterable, visitRecords } from "./data-records.ts";
-import { LocationRows } from "./location-rows.ts";
+import { LocationRowMerger } from "./location-rows.ts";
 import type { ShopRows } from "./shop-rows.ts";
 import type { TableHeader } from "./table-header.ts";
 import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
@@ -21,7 +21,7 @@ export interface SkippedRow {
 
 export type FileRow = ItemFileRow | SkippedRow | FileProblem;
 
-export function cellsOf(record: readonly string[], { columns, stores }: TableHeader): RowCells {
+export function cellsByColumn(record: readonly string[], { columns, stores }: TableHeader): RowCells {
   const cells: ColumnCells = {};
   for (const [column, place] of columns) cells[column] = record[place] ?? "";
   return { cells, stores: stores.map(({ name, place }) => ({ location: name, cell: record[place] ?? "" })) };
@@ -34,7 +34,8 @@ interface ReadContext {
   readonly notes: FileNotes;
 }
 
-const totalNames = /^(?:grand )?(?:total|totals|sum|summe|gesamt|gesamtsumme|somme|suma|totale|totaal)s?:?$/i;
+const totalRowNamePattern =
+  /^(?:grand )?(?:total|totals|sum|summe|gesamt|gesamtsumme|somme|suma|totale|totaal)s?:?$/i;
 
 export function* readRows(
   records: PausableIterable<TableRecord>,
@@ -55,7 +56,7 @@ export function* readRows(
     }
     const { name = "", sku = "", priceMinor, quantity = row.stocks?.[0]?.quantity } = row;
     const isSum = quantity === sums.quantity || priceMinor === sums.priceMinor;
-    if (totalNames.test(name + sku) && isSum) {
+    if (totalRowNamePattern.test(name + sku) && isSum) {
       yield {
         line,
         problem: `${JSON.stringify(name + sku)} is the sum of the rows above, not an item. Delete this row.`,
@@ -78,7 +79,7 @@ function readRecord(
   if (cells.some((cell, i) => i >= header.headings.length && cell !== ""))
     return "The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.";
   const note = (sentence: string): void => notes.add(line, sentence);
-  const given = cellsOf(cells, header);
+  const given = cellsByColumn(cells, header);
   const own = reader.read(cells, given, note);
   if (typeof own === "string") {
     note(`The row is skipped, because ${own}.`);
@@ -86,18 +87,18 @@ function readRecord(
   }
   const row = readItemRow(line, own, format, note);
   const formerSku = header.idPlace === undefined ? "" : withoutNumberMarker(cells[header.idPlace] ?? "");
-  if (typeof row === "object" && formerSku !== "" && !tooManyCodePoints(formerSku))
+  if (typeof row === "object" && formerSku !== "" && !exceedsNameLength(formerSku))
     return { ...row, formerSku };
   if (row !== undefined || !cells.some((cell) => /\d/.test(cell))) return row;
   return "The row has neither a name nor a sku. Add one, or delete the row.";
 }
 
 /** Merges each item's per-location rows into one row. This keeps all rows in memory. */
-export async function joinLocations(
+export async function mergeLocationRows(
   rows: PausableIterable<FileRow>,
   pause: () => Promise<void>,
 ): Promise<readonly FileRow[]> {
-  const items = new LocationRows();
+  const items = new LocationRowMerger();
   const others: FileRow[] = [];
   const { itemsMax } = requestLimits;
   const isFull = (): boolean => items.rows.length + others.length > itemsMax;

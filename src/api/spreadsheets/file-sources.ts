@@ -4,50 +4,54 @@
  */
 import type { ItemSource } from "../../features/imports/sources.ts";
 import { formatHash, hash128 } from "../../lib/hash128.ts";
-import { integerId } from "./cells/spoiled-codes.ts";
+import { stripIdDecimals } from "./cells/spoiled-codes.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import type { RowSource } from "./columns/item-row.ts";
 import type { ShopFormat, ShopItem } from "./shops/shop-format.ts";
 
 /** Hashes the parts of an item's source. Markets store these digests, so the algorithm must never change. */
-export const digest = (texts: readonly string[]): string =>
+export const sourceDigest = (texts: readonly string[]): string =>
   texts.length === 0 ? "" : formatHash(hash128(Buffer.from(JSON.stringify(texts.map(nameKey)))));
 
 export const sourceKey = ({ handle, variant }: ItemSource): string => handle + variant;
 
-type Identity = Omit<RowSource, "plain" | "coded">;
+type SourceIdentity = Omit<RowSource, "plain" | "coded">;
 
 export class FileSources {
-  readonly #keys = new Set<string>();
+  readonly #sourceKeys = new Set<string>();
   /** Maps each sku to the key of its item's source, or to `null` if several items share the sku. */
-  readonly #skus = new Map<string, string | null>();
-  readonly #hasTokens: boolean;
+  readonly #sourceKeyBySku = new Map<string, string | null>();
+  readonly #hasUniqueIds: boolean;
   readonly #system: string;
 
   constructor(format: ShopFormat) {
     this.#system = format.name.replace(/-.*/, "");
-    this.#hasTokens = format.hasTokens === true;
+    this.#hasUniqueIds = format.hasTokens === true;
   }
 
   /** Returns the item's identity in its shop, or `undefined` if only its sku or name identifies it. */
-  of(item: ShopItem, cells: ColumnCells): Identity | undefined {
-    const written = this.#asWritten(item, cells);
+  identify(item: ShopItem, cells: ColumnCells): SourceIdentity | undefined {
+    const written = this.#identityFromRawIds(item, cells);
     const { variant } = item;
-    const [id, productId] = [integerId(item.id), integerId(variant?.productId ?? "")];
+    const [id, productId] = [stripIdDecimals(item.id), stripIdDecimals(variant?.productId ?? "")];
     if (written === undefined || (id === item.id && productId === (variant?.productId ?? ""))) return written;
     const source =
-      this.#asWritten({ id, ...(variant && { variant: { ...variant, productId } }) }, cells) ?? written;
+      this.#identityFromRawIds({ id, ...(variant && { variant: { ...variant, productId } }) }, cells) ??
+      written;
     // Version 0.4 stored an id such as `10.0` unchanged, and imported that product's variants as independent items.
-    const detached = this.#asWritten({ id: item.id }, cells) ?? written;
+    const detached = this.#identityFromRawIds({ id: item.id }, cells) ?? written;
     return { ...source, former: [...source.former, written.stored, detached.stored] };
   }
 
-  #asWritten({ id, variant }: ShopItem, { name = "", sku }: ColumnCells): Identity | undefined {
+  #identityFromRawIds(
+    { id, variant }: ShopItem,
+    { name = "", sku }: ColumnCells,
+  ): SourceIdentity | undefined {
     const system = this.#system;
     const [key, title] = variant ? [variant.productId, variant.product] : [id.replace(/\n.*/s, ""), name];
-    const isToken = this.#hasTokens && /\D/.test(id);
-    const isTitle = !(this.#hasTokens && id) && key === title && /[\s\p{Lu}]/u.test(key);
+    const isToken = this.#hasUniqueIds && /\D/.test(id);
+    const isTitle = !(this.#hasUniqueIds && id) && key === title && /[\s\p{Lu}]/u.test(key);
     if (system === "table" || key === "" || isTitle || (!variant && id === sku)) return undefined;
     // Different shops use the same numeric ids, so a numeric id identifies a product only together with its title.
     const isNumber = system !== "shopify" && /^(?:id:)?\d+$/.test(key);
@@ -55,31 +59,40 @@ export class FileSources {
     const values = variant?.options.map(({ value }) => value) ?? id.split("\n").slice(1);
     const stored = {
       system,
-      handle: digest([system, key, ...(isNumber ? [title] : [])]),
-      variant: digest(hasOwnId ? [id] : values.filter((value) => !/^default title$/i.test(value))),
+      handle: sourceDigest([system, key, ...(isNumber ? [title] : [])]),
+      variant: sourceDigest(hasOwnId ? [id] : values.filter((value) => !/^default title$/i.test(value))),
     };
     const handle = !hasOwnId && { handle: key };
-    if (id === "" || !(isNumber || this.#hasTokens)) return { stored, former: [], ...handle };
-    const own = { variant: digest([id]), isUnique: isToken };
+    if (id === "" || !(isNumber || this.#hasUniqueIds)) return { stored, former: [], ...handle };
+    const own = { variant: sourceDigest([id]), isUnique: isToken };
     if (!isToken)
       return { stored: { ...stored, variant: own.variant }, former: [stored], id: own, ...handle };
-    return { stored, former: [{ system, handle: digest([system, id]), variant: "" }], id: own, ...handle };
+    return {
+      stored,
+      former: [{ system, handle: sourceDigest([system, id]), variant: "" }],
+      id: own,
+      ...handle,
+    };
   }
 
   add(item: ShopItem, cells: ColumnCells): void {
-    const source = this.of(item, cells);
+    const source = this.identify(item, cells);
     if (source === undefined) return;
     const [key, { sku }] = [sourceKey(source.stored), cells];
-    this.#keys.add(key);
-    for (const former of source.former) this.#keys.add(sourceKey(former));
-    if (sku) this.#skus.set(sku, this.#skus.has(sku) && this.#skus.get(sku) !== key ? null : key);
+    this.#sourceKeys.add(key);
+    for (const former of source.former) this.#sourceKeys.add(sourceKey(former));
+    if (sku)
+      this.#sourceKeyBySku.set(
+        sku,
+        this.#sourceKeyBySku.has(sku) && this.#sourceKeyBySku.get(sku) !== key ? null : key,
+      );
   }
 
   has(source: ItemSource): boolean {
-    return this.#keys.has(sourceKey(source));
+    return this.#sourceKeys.has(sourceKey(source));
   }
 
-  isRepeated(sku: string): boolean {
-    return this.#skus.get(sku) === null;
+  isSkuShared(sku: string): boolean {
+    return this.#sourceKeyBySku.get(sku) === null;
   }
 }

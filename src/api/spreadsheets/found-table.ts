@@ -34,10 +34,10 @@ export async function findTable(
   if (options.sheet !== undefined)
     return { problem: "The file is not a workbook, so it has no sheets. Leave out --sheet." };
   const encoding = await detectEncoding(bytes, options.encoding, pause);
-  return "problem" in encoding ? encoding : tableIn(bytes, encoding, options);
+  return "problem" in encoding ? encoding : findTableInText(bytes, encoding, options);
 }
 
-function tableIn(
+function findTableInText(
   bytes: Uint8Array,
   encoding: TextEncoding,
   { currency, namedColumns = new Map() }: TableOptions,
@@ -48,7 +48,7 @@ function tableIn(
   return "problem" in header ? header : { bytes, encoding, header };
 }
 
-const utf8 = { label: "utf-8", skipped: 0, isAssumed: false } as const;
+const utf8Encoding = { label: "utf-8", skipped: 0, isAssumed: false } as const;
 
 /**
  * Scores how likely a sheet is to contain the items. A shop platform's export scores 3. A table with several known
@@ -72,7 +72,7 @@ async function findSheet(
   const tables: { readonly name: string; readonly table: FoundTable | FileProblem }[] = [];
   for (const { name, bytes } of sheets) {
     if (options.sheet !== undefined && options.sheet.toLowerCase() !== name.toLowerCase()) continue;
-    tables.push({ name, table: tableIn(bytes, utf8, options, ",") });
+    tables.push({ name, table: findTableInText(bytes, utf8Encoding, options, ",") });
     await pause();
   }
   const most = Math.max(...tables.map(({ table }) => itemSheetScore(table)));

@@ -6,8 +6,8 @@ import { isCurrency } from "../../market/definition/currency.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import { mayMeanCurrency } from "./cells/numbers.ts";
-import { isCountHeading, listHeadings } from "./columns/column-choice.ts";
-import { remarksOf } from "./columns/heading-meaning.ts";
+import { isStocktakeHeading, listHeadings } from "./columns/column-choice.ts";
+import { headingRemarks } from "./columns/heading-meaning.ts";
 import { itemColumns, numberColumns } from "./columns/item-columns.ts";
 import { columnFlag, type NamedColumns } from "./columns/named-columns.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -22,7 +22,7 @@ export function headerProblem(
       line,
       problem: `No column has the items' names or skus. Name it "name" or "sku", or choose one of ${listHeadings(headings)} with ${columnFlag("name")} or ${columnFlag("sku")}.`,
     };
-  if (columns.has("exported") && isCountHeading(headings[columns.get("quantity") ?? -1]))
+  if (columns.has("exported") && isStocktakeHeading(headings[columns.get("quantity") ?? -1]))
     return {
       line,
       problem:
@@ -46,8 +46,8 @@ export function headerProblem(
       return { line, problem: `${about} is not in ${currency}, the market's currency. ${another}` };
     const isKnown = shop?.format.columns[column]?.some((one) => shop.placeOf(one) === columns.get(column));
     if (isKnown || namedColumns?.has(column)) continue;
-    const unclear = remarksOf(heading, column).find(
-      (remark) => !isHarmless(remark, isPrice ? currency : undefined),
+    const unclear = headingRemarks(heading, column).find(
+      (remark) => !isHarmlessRemark(remark, isPrice ? currency : undefined),
     );
     if (unclear === undefined) continue;
     const cents =
@@ -61,7 +61,7 @@ export function headerProblem(
 }
 
 /** Words in a heading's bracketed remark that do not change the meaning of the column's numbers. */
-const harmlessWords = new Set(
+const harmlessRemarkWords = new Set(
   [
     "net gross netto brutto excl excluding ex exkl exklusive inc incl including inkl inklusive with without mit ohne",
     "vat tax taxes gst mwst ust steuer ht ttc tva iva btw moms hors taxe avec sans",
@@ -74,11 +74,11 @@ const harmlessWords = new Set(
  * Whether a bracketed remark in a price or quantity heading certainly does not change the meaning of the column's
  * numbers.
  */
-function isHarmless(remark: string, currency: string | undefined): boolean {
+function isHarmlessRemark(remark: string, currency: string | undefined): boolean {
   const words = remark.replace(/\d+(?:[.,]\d+)?\s*%/g, " ").match(/[\p{L}\p{N}\p{M}]+|\p{Sc}/gu) ?? [];
   return words.every(
     (word) =>
-      harmlessWords.has(word.toLowerCase()) ||
+      harmlessRemarkWords.has(word.toLowerCase()) ||
       (currency !== undefined && (mayMeanCurrency(word, currency) || word.toUpperCase() === currency)),
   );
 }

@@ -9,24 +9,24 @@ import { defaultLocation } from "../../market/items/item-stock.ts";
 import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { FileNotes } from "./cells/file-notes.ts";
-import { type FileProblem, offeredHeadings } from "./cells/file-problem.ts";
+import { type FileProblem, headingsToOffer } from "./cells/file-problem.ts";
 import type { DecimalMark } from "./cells/numbers.ts";
 import type { TableRecord } from "./cells/table-records.ts";
-import { accentedExample } from "./cells/text-encoding.ts";
+import { findAccentedWord } from "./cells/text-encoding.ts";
 import { listHeadings } from "./columns/column-choice.ts";
 import { nameKey } from "./columns/exported-item.ts";
-import { foldHeading } from "./columns/heading-meaning.ts";
+import { normalizeHeading } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
 import { columnFlag, type NamedColumns } from "./columns/named-columns.ts";
 import { type QuantityMeaning, quantityMeaning } from "./columns/quantity-meaning.ts";
-import { YesNoColumns } from "./columns/yes-no-columns.ts";
+import { YesNoColumnDetector } from "./columns/yes-no-columns.ts";
 import { dataRecords, endOfTurn, type PausableIterable, visitRecords } from "./data-records.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
-import { cellsOf, type FileRow, joinLocations, readRows } from "./file-rows.ts";
+import { cellsByColumn, type FileRow, mergeLocationRows, readRows } from "./file-rows.ts";
 import type { FileSources } from "./file-sources.ts";
 import { findTable, type TableOptions } from "./found-table.ts";
 import { headerProblem } from "./header-problem.ts";
-import { storedName } from "./item-names.ts";
+import { toStoredName } from "./item-names.ts";
 import { PlainRows } from "./plain-rows.ts";
 import { rowLimitProblem } from "./row-limit.ts";
 import { ShopRows } from "./shop-rows.ts";
@@ -115,7 +115,7 @@ export async function openItemFile(
   const { currency, decimals, namedColumns = new Map(), hasLocations = false } = options;
   const records = (): PausableIterable<TableRecord> => {
     const all = dataRecords(bytes, encoding, table.header);
-    return options.formerTitles?.size ? withFormerTitles(all, table.header, options.formerTitles) : all;
+    return options.formerTitles?.size ? substituteFormerTitles(all, table.header, options.formerTitles) : all;
   };
   const tooLong = await rowLimitProblem(bytes, records(), table.header, pause);
   if (tooLong !== undefined) return tooLong;
@@ -123,28 +123,28 @@ export async function openItemFile(
     table.header.shop?.format.columns.location !== undefined || namedColumns.has("location");
   const mayBeShelves = table.header.columns.has("location") && !isLocationMeant && !hasLocations;
   const header =
-    mayBeShelves && !(await repeatsItems(records(), table.header, pause))
-      ? withoutShelves(table.header)
+    mayBeShelves && !(await hasRepeatedItems(records(), table.header, pause))
+      ? dropLocationColumn(table.header)
       : table.header;
   const wrong = headerProblem(header, currency, namedColumns) ?? locationProblem(header, options);
-  if (wrong !== undefined) return { ...wrong, headings: offeredHeadings(header.headings) };
+  if (wrong !== undefined) return { ...wrong, headings: headingsToOffer(header.headings) };
   const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options, pause));
   if (typeof mark === "object") return mark;
   const { headings, stores, restrictions } = header;
   const survey = (...readers: readonly Pick<ShopRows, "survey">[]): Promise<number> =>
     visitRecords(records(), pause, ({ cells }) => {
-      const own = cellsOf(cells, header).cells;
+      const own = cellsByColumn(cells, header).cells;
       for (const reader of readers) reader.survey(cells, own);
     });
-  const yesNoColumns = new YesNoColumns(headings, restrictions, header.shop !== undefined);
+  const yesNoColumns = new YesNoColumnDetector(headings, restrictions, header.shop !== undefined);
   const plainRows = new PlainRows(header);
   if (header.shop === undefined) await survey(plainRows, yesNoColumns);
-  const shop = header.shop ?? plainRows.asShop();
+  const shop = header.shop ?? plainRows.toShopFormat();
   const shopRows = shop && new ShopRows(header, shop, namedColumns);
   if (shopRows !== undefined) await survey(shopRows, ...(header.shop ? [yesNoColumns] : []));
   if (shopRows !== undefined)
     await visitRecords(records(), pause, ({ cells }) =>
-      shopRows.addSource(cells, cellsOf(cells, header).cells),
+      shopRows.addSource(cells, cellsByColumn(cells, header).cells),
     );
   const format = {
     ...{ currency, decimals, mark, location: options.location ?? defaultLocation },
@@ -155,7 +155,7 @@ export async function openItemFile(
   };
   const notes = new FileNotes();
   const read = readRows(records(), { header, format, reader: shopRows ?? plainRows, notes });
-  const rows = header.columns.has("location") ? await joinLocations(read, pause) : read;
+  const rows = header.columns.has("location") ? await mergeLocationRows(read, pause) : read;
   const columns = new Map(Array.from(header.columns, ([column, i]) => [column, headings[i] ?? ""]));
   const used = new Set([
     ...header.columns.values(),
@@ -164,16 +164,16 @@ export async function openItemFile(
   ]);
   const unread = sheet?.others.length ? [`These sheets were not read: ${listHeadings(sheet.others)}.`] : [];
   const isIgnored = (place: number): boolean =>
-    headings[place] !== "" && !used.has(place) && !shopRows?.placesRead.has(place);
+    headings[place] !== "" && !used.has(place) && !shopRows?.columnIndexesRead.has(place);
   return {
     shop: shop?.format,
     sources: shopRows?.sources,
     sheet: sheet?.name,
     encoding: encoding.label,
-    example: encoding.isAssumed ? accentedExample(bytes) : undefined,
+    example: encoding.isAssumed ? findAccentedWord(bytes) : undefined,
     columns,
     stores,
-    meaningAt: quantityMeanings(header, namedColumns),
+    meaningAt: quantityMeaningByLocation(header, namedColumns),
     addsLocations: isLocationMeant || mayBeShelves,
     ignoredColumns: () => headings.filter((_, i) => isIgnored(i)),
     possibleOptions:
@@ -188,7 +188,7 @@ export async function openItemFile(
       return [...unread, ...header.doubts, ...yesNoColumns.warnings(isIgnored)];
     },
     notes,
-    hasMereIds: !namedColumns.has("sku") && /product ?id/.test(foldHeading(columns.get("sku") ?? "")),
+    hasMereIds: !namedColumns.has("sku") && /product ?id/.test(normalizeHeading(columns.get("sku") ?? "")),
     mayHaveTotals:
       shop !== undefined &&
       !shop.format.isInventory &&
@@ -198,19 +198,23 @@ export async function openItemFile(
   };
 }
 
-function* withFormerTitles(
+function* substituteFormerTitles(
   records: PausableIterable<TableRecord>,
   { columns, headings }: TableHeader,
   titles: ReadonlyMap<string, string>,
 ): PausableIterable<TableRecord> {
-  const places = [columns.get("name"), columns.get("product"), headings.map(foldHeading).indexOf("parent")];
+  const places = [
+    columns.get("name"),
+    columns.get("product"),
+    headings.map(normalizeHeading).indexOf("parent"),
+  ];
   const read = (cell: string, place: number): string =>
-    (places.includes(place) && titles.get(nameKey(storedName(cell)))) || cell;
+    (places.includes(place) && titles.get(nameKey(toStoredName(cell)))) || cell;
   for (const record of records)
     yield record === endOfTurn ? record : { ...record, cells: record.cells.map(read) };
 }
 
-function quantityMeanings(
+function quantityMeaningByLocation(
   { headings, columns, stores, shop }: TableHeader,
   named: NamedColumns,
 ): ItemFile["meaningAt"] {
@@ -229,7 +233,7 @@ function quantityMeanings(
 }
 
 /** Whether some item appears in several rows, which suggests that the file has one row per item and location. */
-async function repeatsItems(
+async function hasRepeatedItems(
   records: PausableIterable<TableRecord>,
   { columns }: TableHeader,
   pause: () => Promise<void>,
@@ -252,7 +256,7 @@ async function repeatsItems(
  * Drops the `Location` column, with a warning, because in many lists it names a shelf. A market's locations can never
  * be removed, so none is created on a guess.
  */
-function withoutShelves(header: TableHeader): TableHeader {
+function dropLocationColumn(header: TableHeader): TableHeader {
   const columns = new Map(header.columns);
   const heading = header.headings[columns.get("location") ?? -1];
   columns.delete("location");

@@ -4,27 +4,29 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import type { ItemFileRow } from "./columns/item-row.ts";
 
-export class LocationRows {
+export class LocationRowMerger {
   /** One merged row per item, with the line number of the item's first row. */
   readonly rows: ItemFileRow[] = [];
-  readonly #bySku = new Map<string, number>();
-  readonly #byName = new Map<string, number>();
+  readonly #rowIndexBySku = new Map<string, number>();
+  readonly #rowIndexByName = new Map<string, number>();
 
   add(row: ItemFileRow): FileProblem | undefined {
     const { line, sku, name } = row;
     const key = foldName(name ?? "");
     const index =
-      (sku === undefined ? undefined : this.#bySku.get(sku)) ?? this.#byName.get(key) ?? this.rows.length;
+      (sku === undefined ? undefined : this.#rowIndexBySku.get(sku)) ??
+      this.#rowIndexByName.get(key) ??
+      this.rows.length;
     const before = this.rows[index];
-    const joined = before === undefined ? row : join(before, row);
+    const joined = before === undefined ? row : mergeRows(before, row);
     if (typeof joined === "string")
       return {
         line,
         problem: `Line ${before?.line} is about the same item, and ${joined}. Correct or delete one of them.`,
       };
     this.rows[index] = joined;
-    if (sku !== undefined) this.#bySku.set(sku, index);
-    if (name !== undefined) this.#byName.set(key, index);
+    if (sku !== undefined) this.#rowIndexBySku.set(sku, index);
+    if (name !== undefined) this.#rowIndexByName.set(key, index);
     return undefined;
   }
 }
@@ -33,7 +35,7 @@ export class LocationRows {
  * Merges two rows of the same item. If they conflict, it returns a phrase for the error message, such as "differs in
  * the name".
  */
-function join(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
+function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
   const {
     line: _,
     name,

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readFile } from "./read-file.test-support.ts";
+import { summarizeFile } from "./read-file.test-support.ts";
 
-const tables: Readonly<Record<string, readonly [file: string, rows: readonly string[], warning: RegExp]>> = {
+const adjustedTableCases: Readonly<
+  Record<string, readonly [file: string, rows: readonly string[], warning: RegExp]>
+> = {
   "a long name": [`name\n${"a".repeat(140)}`, [`${"a".repeat(127)}…`], /name is too long/],
   "one name with several skus": [
     "name,sku\nMug,A\nCup,C\nMug,B",
@@ -34,14 +36,14 @@ const tables: Readonly<Record<string, readonly [file: string, rows: readonly str
   "an empty rival column": ["name,EAN,UPC\nMug,,42", ["Mug [42]"], /"UPC" was read .* nothing under "EAN"/],
 };
 
-for (const [what, [file, rows, warning]] of Object.entries(tables))
+for (const [what, [file, rows, warning]] of Object.entries(adjustedTableCases))
   test(`a generic table is adjusted to fit the market, with a warning, if it has: ${what}`, async () => {
-    const read = await readFile(file);
+    const read = await summarizeFile(file);
     assert.deepEqual(read.rows, rows);
     assert.match(read.warnings.join("\n"), warning);
   });
 
 test("a row that names a parent keeps its own name if the parent has a price, and so is an item itself", async () => {
-  const { rows, warnings } = await readFile("name,sku,parent,size,price\nTop,T,,,5\nSmall top,T1,T,S,5");
+  const { rows, warnings } = await summarizeFile("name,sku,parent,size,price\nTop,T,,,5\nSmall top,T1,T,S,5");
   assert.deepEqual([rows, warnings], [["Top [T] 500", "Small top [T1] 500"], []]);
 });

@@ -5,15 +5,20 @@
  */
 
 import { requestLimits } from "../../market/values/request-limits.ts";
-import type { Note } from "./cells/file-notes.ts";
-import { shortenText, textOfHtml, toSingleLine, withoutInvisibles } from "./cells/fitted-text.ts";
-import { integerId } from "./cells/spoiled-codes.ts";
+import type { AddRowWarning } from "./cells/file-notes.ts";
+import {
+  htmlToPlainText,
+  removeInvisibleCharacters,
+  shortenText,
+  toSingleLine,
+} from "./cells/fitted-text.ts";
+import { stripIdDecimals } from "./cells/spoiled-codes.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
-import { optionsLabel, type RowCells, shortenWithNote, textCharactersMax } from "./columns/item-row.ts";
-import { restrictedCells } from "./columns/restrictions.ts";
-import { scannedCharactersMax, withCode } from "./item-names.ts";
-import { optionsOf } from "./shops/row-layout.ts";
+import { optionsLabel, type RowCells, shortenWithWarning, textCharactersMax } from "./columns/item-row.ts";
+import { applyRestrictions } from "./columns/restrictions.ts";
+import { appendCodeToName, scannedCharactersMax } from "./item-names.ts";
+import { readRowOptions } from "./shops/row-layout.ts";
 import type { ShopRow } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -21,20 +26,21 @@ import { type TableLayout, tableLayout } from "./table-layout.ts";
 import { tableVariant } from "./table-variant.ts";
 import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
-const htmlTag = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
+const htmlTagPattern = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
 
-const unreadOptions = 'The options are not read, because they are not like "XL" or "size=42; color=red".';
+const unreadOptionsWarning =
+  'The options are not read, because they are not like "XL" or "size=42; color=red".';
 
-const keyOf = (name: string): string => shortenText(nameKey(toSingleLine(name)));
+const rowNameKey = (name: string): string => shortenText(nameKey(toSingleLine(name)));
 
 export class PlainRows {
   readonly #header: TableHeader;
   readonly layout: TableLayout;
   /** Whether the file is Bazaar's own export, whose rows need no adjustment. */
   readonly #isExport: boolean;
-  readonly #names = new Map<string, { sku: string; readonly label: string; hasSeveralSkus: boolean }>();
-  readonly #parents = new Set<string>();
-  readonly #priceless = new Set<string>();
+  readonly #rowsByName = new Map<string, { sku: string; readonly label: string; hasSeveralSkus: boolean }>();
+  readonly #parentKeys = new Set<string>();
+  readonly #keysWithoutPrice = new Set<string>();
   #hasVariants = false;
 
   constructor(header: TableHeader) {
@@ -48,19 +54,20 @@ export class PlainRows {
    * `read`.
    */
   survey(record: readonly string[], { name, sku = "", price }: ColumnCells): void {
-    if (name === undefined || this.#isExport || this.#names.size > requestLimits.itemsMax) return;
-    const row = this.#row(record);
-    const label = optionsLabel(optionsOf(row, this.layout));
+    if (name === undefined || this.#isExport || this.#rowsByName.size > requestLimits.itemsMax) return;
+    const row = this.#cellLookup(record);
+    const label = optionsLabel(readRowOptions(row, this.layout));
     const parent = row(...this.layout.parent);
-    if (parent !== "") this.#parents.add(integerId(parent));
+    if (parent !== "") this.#parentKeys.add(stripIdDecimals(parent));
     if (name === "") {
-      this.#hasVariants ||= parent !== "" || (label !== "" && this.#names.size > 0);
+      this.#hasVariants ||= parent !== "" || (label !== "" && this.#rowsByName.size > 0);
       return;
     }
-    if (price === "") for (const key of [name, sku, row("ID")]) this.#priceless.add(integerId(key));
-    const key = keyOf(name);
-    const first = this.#names.get(key) ?? { sku, label, hasSeveralSkus: false };
-    this.#names.set(key, first);
+    if (price === "")
+      for (const key of [name, sku, row("ID")]) this.#keysWithoutPrice.add(stripIdDecimals(key));
+    const key = rowNameKey(name);
+    const first = this.#rowsByName.get(key) ?? { sku, label, hasSeveralSkus: false };
+    this.#rowsByName.set(key, first);
     first.sku ||= sku;
     first.hasSeveralSkus ||= sku !== "" && sku !== first.sku;
     this.#hasVariants ||= label !== first.label;
@@ -69,26 +76,27 @@ export class PlainRows {
   /**
    * If some rows make sense only as variants of other rows, returns a shop format with which to read the table instead.
    */
-  asShop(): ShopHeader | undefined {
-    const hasVariants = this.#hasVariants || [...this.#parents].some((key) => this.#priceless.has(key));
+  toShopFormat(): ShopHeader | undefined {
+    const hasVariants =
+      this.#hasVariants || [...this.#parentKeys].some((key) => this.#keysWithoutPrice.has(key));
     return hasVariants && !this.#header.columns.has("product") ? this.layout.shop : undefined;
   }
 
-  read(record: readonly string[], given: RowCells, note: Note): RowCells {
-    const cells = { ...given.cells, ...restrictedCells(record, this.#header.restrictions, note) };
+  read(record: readonly string[], given: RowCells, note: AddRowWarning): RowCells {
+    const cells = { ...given.cells, ...applyRestrictions(record, this.#header.restrictions, note) };
     if (this.#isExport) return { ...given, cells };
     const { name, sku, title = "" } = cells;
     let identity: RowCells["identity"] = {};
     // A name above `textCharactersMax` is not shortened. It suggests a missing quotation mark, and is refused later.
     if (name && name.length <= textCharactersMax) {
-      if (sku && this.#names.get(keyOf(name))?.hasSeveralSkus) {
+      if (sku && this.#rowsByName.get(rowNameKey(name))?.hasSeveralSkus) {
         note("Rows with different skus have this name, so the sku is added to it.");
         identity = { baseName: shortenText(toSingleLine(withoutNumberMarker(name))) };
-        cells.name = withCode(toSingleLine(withoutNumberMarker(name)), sku, note);
-      } else cells.name = shortenWithNote(name, "name", note);
-      const row = this.#row(record);
-      const options = optionsOf(row, this.layout);
-      if (options.length === 0 && row(...this.layout.optionCell) !== "") note(unreadOptions);
+        cells.name = appendCodeToName(toSingleLine(withoutNumberMarker(name)), sku, note);
+      } else cells.name = shortenWithWarning(name, "name", note);
+      const row = this.#cellLookup(record);
+      const options = readRowOptions(row, this.layout);
+      if (options.length === 0 && row(...this.layout.optionCell) !== "") note(unreadOptionsWarning);
       else if (this.layout.places.length > 0) {
         identity = {
           ...identity,
@@ -96,14 +104,14 @@ export class PlainRows {
         };
       }
     }
-    if (htmlTag.test(title)) {
+    if (htmlTagPattern.test(title)) {
       note("The description is HTML, of which only the text is read.");
-      cells.title = withoutInvisibles(textOfHtml(title.slice(0, scannedCharactersMax)));
+      cells.title = removeInvisibleCharacters(htmlToPlainText(title.slice(0, scannedCharactersMax)));
     }
     return { ...given, cells, identity };
   }
 
-  #row(record: readonly string[]): ShopRow {
+  #cellLookup(record: readonly string[]): ShopRow {
     return (...headings) =>
       record[headings.map(this.layout.shop.placeOf).find((place) => place !== undefined) ?? -1] ?? "";
   }

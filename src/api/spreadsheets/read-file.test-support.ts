@@ -5,7 +5,7 @@ import { endOfTurn } from "./data-records.ts";
 import type { FileRow } from "./file-rows.ts";
 import { type ItemFile, type ItemFileOptions, openItemFile } from "./item-file.ts";
 
-export interface ReadFile {
+export interface FileSummary {
   readonly format?: string | undefined;
   readonly sheet?: string | undefined;
   /** Each row as text, such as `Air - 42 [A42] 9990 3 north:2 of Air (size=42)`, or an error with its line number. */
@@ -13,7 +13,7 @@ export interface ReadFile {
   readonly warnings: readonly string[];
 }
 
-export const rowsOf = (file: ItemFile): FileRow[] => [...file.rows()].filter((row) => row !== endOfTurn);
+export const collectRows = (file: ItemFile): FileRow[] => [...file.rows()].filter((row) => row !== endOfTurn);
 
 function formatRow(row: FileRow): readonly string[] {
   if ("isSkipped" in row) return [];
@@ -42,14 +42,14 @@ function formatRow(row: FileRow): readonly string[] {
   return [parts.filter((part) => part !== undefined).join(" ")];
 }
 
-export async function readFile(
+export async function summarizeFile(
   file: string | Uint8Array,
   options: Partial<ItemFileOptions> = {},
-): Promise<ReadFile> {
+): Promise<FileSummary> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { currency: "USD", decimals: 2, ...options }, async () => {});
   if ("problem" in opened) return { rows: formatRow(opened), warnings: [] };
-  const rows = rowsOf(opened).flatMap(formatRow);
+  const rows = collectRows(opened).flatMap(formatRow);
   const notes = opened.notes.warnings().map(({ line, warning }) => `${line}: ${warning}`);
   return { format: opened.shop?.name, sheet: opened.sheet, rows, warnings: [...opened.doubts, ...notes] };
 }

@@ -6,9 +6,9 @@ import { endOfTurn, type PausableIterable } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
 
 const { itemsMax } = requestLimits;
-const lineEnds = [0x0a, 0x0d];
+const lineEndBytes = [0x0a, 0x0d];
 
-function hasTooMany(byte: number, bytes: Uint8Array): boolean {
+function hasTooManyLines(byte: number, bytes: Uint8Array): boolean {
   let count = 0;
   for (let at = bytes.indexOf(byte); at >= 0 && count < itemsMax; at = bytes.indexOf(byte, at + 1)) count++;
   return count === itemsMax;
@@ -21,7 +21,7 @@ export async function rowLimitProblem(
   { columns }: TableHeader,
   pause: () => Promise<void>,
 ): Promise<FileProblem | undefined> {
-  if (!lineEnds.some((byte) => hasTooMany(byte, bytes))) return undefined;
+  if (!lineEndBytes.some((byte) => hasTooManyLines(byte, bytes))) return undefined;
   const places = (["sku", "name", "product"] as const).flatMap((column) => columns.get(column) ?? []);
   const items = new Set<string>();
   let count = 0;

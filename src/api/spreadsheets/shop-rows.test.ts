@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ItemFileOptions } from "./item-file.ts";
-import { readFile } from "./read-file.test-support.ts";
+import { summarizeFile } from "./read-file.test-support.ts";
 
-interface Case {
+interface ShopFileCase {
   readonly format: string;
   readonly file: readonly string[];
   readonly options?: Partial<ItemFileOptions>;
@@ -46,7 +46,7 @@ const prestaShopList = [
   "1;;Mug;M;Home;10.000000;12.000000;4",
 ];
 
-const cases: Readonly<Record<string, Case>> = {
+const shopFileCases: Readonly<Record<string, ShopFileCase>> = {
   "Shopify's products, with the old headings": {
     ...shopifyProducts,
     file: [
@@ -197,26 +197,26 @@ const cases: Readonly<Record<string, Case>> = {
   },
 };
 
-for (const [name, { format, file, options, rows, warnings = [] }] of Object.entries(cases))
+for (const [name, { format, file, options, rows, warnings = [] }] of Object.entries(shopFileCases))
   test(`a shop platform's export is recognised, and gives the expected items and warnings: ${name}`, async () => {
-    const read = await readFile(file.join("\r\n"), options);
+    const read = await summarizeFile(file.join("\r\n"), options);
     assert.deepEqual([read.format, read.rows], [format, rows]);
     assert.equal(read.warnings.length, warnings.length, read.warnings.join("\n"));
     for (const [i, warning] of warnings.entries()) assert.match(read.warnings[i] ?? "", warning);
   });
 
 test("a PrestaShop file with prices both with and without tax gives an error that asks the user to choose one", async () => {
-  const { rows } = await readFile(prestaShopList.join("\n"));
+  const { rows } = await summarizeFile(prestaShopList.join("\n"));
   assert.match(rows.join(), /^1: Both "Price \(tax excl.\)" .* --column price="Price \(tax incl.\)"/);
 });
 
 test("a file is read as a generic table if it only resembles a shop platform's export, or if the user picks another name column", async () => {
-  const books = await readFile("Name,Type,Regular price,Published\nEmma,novel,9,1815\n");
+  const books = await summarizeFile("Name,Type,Regular price,Published\nEmma,novel,9,1815\n");
   assert.deepEqual([books.format, books.rows], [undefined, ["Emma 900"]]);
-  const drill = await readFile("SKU,Name,Type,Regular price,Parent\nD,Drill,variable speed,9,Tools\n");
+  const drill = await summarizeFile("SKU,Name,Type,Regular price,Parent\nD,Drill,variable speed,9,Tools\n");
   assert.deepEqual(drill.rows, ["Drill [D] 900"]);
   const tees = "Handle,Title,Option1 Value,Variant SKU\nt,Tee,S,T-S\nt,,M,T-M\n";
-  const namedBy = (heading: string) => readFile(tees, { namedColumns: new Map([["name", heading]]) });
+  const namedBy = (heading: string) => summarizeFile(tees, { namedColumns: new Map([["name", heading]]) });
   assert.deepEqual((await namedBy("Variant SKU")).rows, ['T-S "Tee"', "T-M"]);
   assert.equal((await namedBy("title")).format, "shopify-products");
 });

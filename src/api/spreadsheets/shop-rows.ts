@@ -4,8 +4,8 @@
  */
 import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import type { Note } from "./cells/file-notes.ts";
-import { shortenText, textOfHtml } from "./cells/fitted-text.ts";
+import type { AddRowWarning } from "./cells/file-notes.ts";
+import { htmlToPlainText, shortenText } from "./cells/fitted-text.ts";
 import { writePairs } from "./cells/pair-list.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import {
@@ -13,49 +13,49 @@ import {
   corruptedTextPattern,
   optionsLabel,
   type RowCells,
-  shortenWithNote,
+  shortenWithWarning,
   type TableVariant,
   variantName,
 } from "./columns/item-row.ts";
 import type { NamedColumns } from "./columns/named-columns.ts";
-import { restrictedCells } from "./columns/restrictions.ts";
+import { applyRestrictions } from "./columns/restrictions.ts";
 import { FileSources } from "./file-sources.ts";
 import {
-  ignoreNote,
+  appendCodeToName,
+  appendNameSuffix,
+  cleanCellText,
+  discardWarning,
   possibleNames,
   scannedCharactersMax,
-  storedName,
-  tidyText,
-  withCode,
-  withSuffix,
+  toStoredName,
 } from "./item-names.ts";
 import type { ShopFormat, ShopItem, ShopReader, ShopRow } from "./shops/shop-format.ts";
 import { parseIntegerCell } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
-import { tableSystem, tableVariant } from "./table-variant.ts";
+import { genericTableSystem, tableVariant } from "./table-variant.ts";
 import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
 const { optionsPerItem } = requestLimits;
 
 /** Makes names unique. The first item keeps its name. A code is appended to duplicates, and to names that have only digits. */
 class UniqueNames {
-  readonly #owners = new Map<string, string>();
+  readonly #ownerByName = new Map<string, string>();
 
-  claim(name: string, owner: string, hint: string, note: Note): string {
+  assignUniqueName(name: string, owner: string, hint: string, note: AddRowWarning): string {
     const key = foldName(name);
-    if (!this.#owners.has(key)) this.#owners.set(key, owner);
+    if (!this.#ownerByName.has(key)) this.#ownerByName.set(key, owner);
     const isDigits = /^\d+$/.test(name);
-    if (hint === "" || (this.#owners.get(key) === owner && !isDigits)) return name;
+    if (hint === "" || (this.#ownerByName.get(key) === owner && !isDigits)) return name;
     note(
       `The name ${isDigits ? "has only digits" : "is also used by an earlier row"}, so a code is added to it.`,
     );
-    return withCode(name, hint, note);
+    return appendCodeToName(name, hint, note);
   }
 }
 
 /** Identifies the variant in a row of a generic table: by the row's own name, or else by its product's name. */
-function variantOf(
+function identifyTableVariant(
   { variant, options = [], beside }: ShopItem,
   { name }: ColumnCells,
   handle: string,
@@ -67,28 +67,31 @@ function variantOf(
 
 export class ShopRows {
   /** The indexes of the columns that the shop format's reader has accessed. They are not reported as ignored. */
-  readonly placesRead = new Set<number>();
+  readonly columnIndexesRead = new Set<number>();
   readonly sources: FileSources;
   readonly #shop: ShopHeader;
   readonly #restrictions: TableHeader["restrictions"];
-  readonly #values: readonly (readonly [keyof ColumnCells, NonNullable<ShopFormat["values"]>["name"]])[];
-  readonly #committed: readonly string[];
+  readonly #cellConverters: readonly (readonly [
+    keyof ColumnCells,
+    NonNullable<ShopFormat["values"]>["name"],
+  ])[];
+  readonly #committedHeadings: readonly string[];
   readonly #reader: ShopReader;
   /** A second reader, for the `addSource` pass. A reader may remember the previous row, so passes cannot share one. */
   readonly #sourceReader: ShopReader;
-  readonly #products = new UniqueNames();
-  readonly #items = new UniqueNames();
+  readonly #productNames = new UniqueNames();
+  readonly #itemNames = new UniqueNames();
   readonly #skuOwners = new Map<string, string>();
   /** Caches the last description that was converted from HTML, because variants repeat their product's description. */
-  #description = { html: "", text: "" };
+  #lastDescription = { html: "", text: "" };
 
   constructor(header: TableHeader, shop: ShopHeader, named: NamedColumns) {
     this.#shop = shop;
     this.#restrictions = header.restrictions;
     this.sources = new FileSources(shop.format);
     const { values = {}, committed = [] } = shop.format;
-    this.#committed = named.has("quantity") ? [] : committed;
-    this.#values = [...header.columns.keys()]
+    this.#committedHeadings = named.has("quantity") ? [] : committed;
+    this.#cellConverters = [...header.columns.keys()]
       .filter((one) => !named.has(one))
       .map((one) => [one, values[one]]);
     this.#reader = shop.format.open();
@@ -100,8 +103,8 @@ export class ShopRows {
    * `read`.
    */
   survey(record: readonly string[], cells: ColumnCells): void {
-    const row = this.#row(record);
-    const own = this.#translate(record, cells, ignoreNote);
+    const row = this.#cellLookup(record);
+    const own = this.#convertCells(record, cells, discardWarning);
     for (const reader of [this.#reader, this.#sourceReader]) reader.survey?.(row, own);
   }
 
@@ -110,31 +113,32 @@ export class ShopRows {
    * the first call of `read`.
    */
   addSource(record: readonly string[], cells: ColumnCells): void {
-    const row = this.#row(record);
-    const own = this.#translate(record, cells, ignoreNote);
-    const item = this.#sourceReader.item(row, own, ignoreNote);
+    const row = this.#cellLookup(record);
+    const own = this.#convertCells(record, cells, discardWarning);
+    const item = this.#sourceReader.item(row, own, discardWarning);
     if (typeof item !== "string") this.sources.add(item, { ...own, ...item.cells });
   }
 
   /** Returns the cells of the record's item, or the reason why the record is skipped. */
-  read(record: readonly string[], given: RowCells, note: Note): RowCells | string {
+  read(record: readonly string[], given: RowCells, note: AddRowWarning): RowCells | string {
     const { format } = this.#shop;
-    const row = this.#row(record);
-    const own = this.#translate(record, given.cells, note);
+    const row = this.#cellLookup(record);
+    const own = this.#convertCells(record, given.cells, note);
     const item = this.#reader.item(row, own, note);
     if (typeof item === "string") return item;
     const cells = { ...own, ...item.cells };
-    const identity = this.sources.of(item, cells);
+    const identity = this.sources.identify(item, cells);
     const source = identity && { ...identity, ...possibleNames(item, cells) };
-    const variant = format.name === tableSystem ? variantOf(item, cells, row("Handle")) : undefined;
-    const coded = this.#name(cells, item, note);
-    if (cells.title) cells.title = this.#title(cells.title, note);
-    if (cells.topic) cells.topic = tidyText(cells.topic);
+    const variant =
+      format.name === genericTableSystem ? identifyTableVariant(item, cells, row("Handle")) : undefined;
+    const coded = this.#assignNames(cells, item, note);
+    if (cells.title) cells.title = this.#descriptionToTitle(cells.title, note);
+    if (cells.topic) cells.topic = cleanCellText(cells.topic);
     const stores = given.stores.map(({ location, cell }) => ({
       location,
       cell: format.storeValue?.(cell, location, row, note) ?? cell,
     }));
-    const committed = parseIntegerCell(row(...this.#committed));
+    const committed = parseIntegerCell(row(...this.#committedHeadings));
     return {
       cells,
       stores,
@@ -143,38 +147,38 @@ export class ShopRows {
         ...(coded && { coded }),
         ...(source && { source }),
         ...(variant && { variant }),
-        ...(item.otherName && { otherName: storedName(item.otherName) }),
+        ...(item.otherName && { otherName: toStoredName(item.otherName) }),
         ...(item.isPool && { isPool: true }),
         ...(item.pool && { usesPool: true }),
       },
     };
   }
 
-  #row(record: readonly string[]): ShopRow {
+  #cellLookup(record: readonly string[]): ShopRow {
     return (...headings) => {
       for (const heading of headings) {
         const place = this.#shop.placeOf(heading);
         if (place === undefined) continue;
-        this.placesRead.add(place);
+        this.columnIndexesRead.add(place);
         return withoutNumberMarker(record[place] ?? "");
       }
       return "";
     };
   }
 
-  #translate(record: readonly string[], given: Readonly<ColumnCells>, note: Note): ColumnCells {
-    const row = this.#row(record);
+  #convertCells(record: readonly string[], given: Readonly<ColumnCells>, note: AddRowWarning): ColumnCells {
+    const row = this.#cellLookup(record);
     const cells = { ...given };
-    for (const [column, value] of this.#values)
+    for (const [column, value] of this.#cellConverters)
       if (value) cells[column] = value(cells[column] ?? "", row, note);
-    return Object.assign(cells, restrictedCells(record, this.#restrictions, note));
+    return Object.assign(cells, applyRestrictions(record, this.#restrictions, note));
   }
 
   /**
    * Writes the item's final name, sku, product and components into `cells`. Returns the names that the item would get
    * if an earlier row had the same name.
    */
-  #name(cells: ColumnCells, item: ShopItem, note: Note): CodedNames | undefined {
+  #assignNames(cells: ColumnCells, item: ShopItem, note: AddRowWarning): CodedNames | undefined {
     const { id: given, hint = given, variant, pool } = item;
     const id = given || cells.sku || "";
     if (cells.sku && (this.#skuOwners.get(cells.sku) ?? id) !== id) {
@@ -186,50 +190,61 @@ export class ShopRows {
       cells.sku = "";
     }
     if (cells.sku) this.#skuOwners.set(cells.sku, id);
-    const own = shortenWithNote(tidyText(cells.name ?? ""), "name", note);
-    const asVariant = variant && this.#variant(cells, variant, note);
+    const own = shortenWithWarning(cleanCellText(cells.name ?? ""), "name", note);
+    const asVariant = variant && this.#assignVariant(cells, variant, note);
     if (pool !== undefined) {
-      const used = this.#items.claim(shortenText(tidyText(pool.name)), pool.id, pool.hint, ignoreNote);
+      const used = this.#itemNames.assignUniqueName(
+        shortenText(cleanCellText(pool.name)),
+        pool.id,
+        pool.hint,
+        discardWarning,
+      );
       cells.uses = writePairs([{ name: used, value: "1" }]);
     }
     const name = own || asVariant?.name || "";
     const code = cells.sku || hint;
-    cells.name = name && this.#items.claim(name, id, code, note);
+    cells.name = name && this.#itemNames.assignUniqueName(name, id, code, note);
     if (own === "" && asVariant?.coded !== undefined) return asVariant.coded;
-    return name === "" || code === "" ? undefined : { name: withCode(name, code, ignoreNote) };
+    return name === "" || code === "" ? undefined : { name: appendCodeToName(name, code, discardWarning) };
   }
 
   /**
    * Writes a variant's product and options into `cells`. Returns the variant's default name, which is built from both.
    */
-  #variant(
+  #assignVariant(
     cells: ColumnCells,
     { productId, product: given, options: all, label }: NonNullable<ShopItem["variant"]>,
-    note: Note,
+    note: AddRowWarning,
   ): { readonly name: string; readonly coded?: CodedNames } {
-    const plain = shortenWithNote(tidyText(given), "name", note);
-    const product = this.#products.claim(plain, productId, productId, note);
+    const plain = shortenWithWarning(cleanCellText(given), "name", note);
+    const product = this.#productNames.assignUniqueName(plain, productId, productId, note);
     if (all.length > optionsPerItem) note(`Only the first ${optionsPerItem} options are kept.`);
     const options = all.slice(0, optionsPerItem).map(({ name, value }) => ({
-      name: shortenWithNote(tidyText(name), "option", note),
-      value: shortenWithNote(tidyText(value), "option", note),
+      name: shortenWithWarning(cleanCellText(name), "option", note),
+      value: shortenWithWarning(cleanCellText(value), "option", note),
     }));
     const { isInventory } = this.#shop.format;
     if (!isInventory) Object.assign(cells, { product, options: writePairs(options) });
-    const ending = variantName("", tidyText(label ?? optionsLabel(options)));
-    const name = withSuffix(product, ending, cells.name ? ignoreNote : note);
+    const ending = variantName("", cleanCellText(label ?? optionsLabel(options)));
+    const name = appendNameSuffix(product, ending, cells.name ? discardWarning : note);
     if (productId === given) return { name };
-    const coded = withCode(plain, productId, ignoreNote);
+    const coded = appendCodeToName(plain, productId, discardWarning);
     return {
       name,
-      coded: { name: withSuffix(coded, ending, ignoreNote), ...(!isInventory && { product: coded }) },
+      coded: {
+        name: appendNameSuffix(coded, ending, discardWarning),
+        ...(!isInventory && { product: coded }),
+      },
     };
   }
 
-  #title(html: string, note: Note): string {
-    if (html !== this.#description.html)
-      this.#description = { html, text: tidyText(textOfHtml(html.slice(0, scannedCharactersMax))) };
-    const title = shortenWithNote(this.#description.text, "title", note);
+  #descriptionToTitle(html: string, note: AddRowWarning): string {
+    if (html !== this.#lastDescription.html)
+      this.#lastDescription = {
+        html,
+        text: cleanCellText(htmlToPlainText(html.slice(0, scannedCharactersMax))),
+      };
+    const title = shortenWithWarning(this.#lastDescription.text, "title", note);
     if (!corruptedTextPattern.test(title)) return title;
     note("The description is left out, because a wrong encoding has damaged it.");
     return "";

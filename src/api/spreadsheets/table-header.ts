@@ -1,13 +1,13 @@
 /** Finds a table's heading row, which may come after a title, and the character that separates its cells. */
 
-import { type FileProblem, offeredHeadings } from "./cells/file-problem.ts";
+import { type FileProblem, headingsToOffer } from "./cells/file-problem.ts";
 import { readRecords } from "./cells/table-records.ts";
-import { type ColumnChoice, chooseColumns, namedOptionIndex } from "./columns/column-choice.ts";
-import { headingMeanings } from "./columns/heading-meaning.ts";
+import { type ColumnChoice, chooseColumns, findBareOptionColumn } from "./columns/column-choice.ts";
+import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
-import { columnFlag, headingIndexesOf, type NamedColumns } from "./columns/named-columns.ts";
+import { columnFlag, findHeadingIndexes, type NamedColumns } from "./columns/named-columns.ts";
 import { findRestrictions, type Restriction } from "./columns/restrictions.ts";
-import { type FileLocation, storeOf } from "./columns/store-columns.ts";
+import { type FileLocation, parseLocationHeading } from "./columns/store-columns.ts";
 import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
 
 export interface TableHeader extends ColumnChoice {
@@ -28,7 +28,7 @@ export interface TableHeader extends ColumnChoice {
 }
 
 /** The possible cell separators. If several fit a file equally well, the first in this list is chosen. */
-const separators = [",", ";", "\t", "|"] as const;
+const cellSeparators = [",", ";", "\t", "|"] as const;
 
 /** The header is searched for in this many records, which leaves room for a title and notes above the table. */
 const headerSearchRecords = 50;
@@ -47,20 +47,20 @@ export function findHeader(
   named: NamedColumns,
   known?: string,
 ): TableHeader | FileProblem {
-  const meaningOf = headingMeanings(currency);
+  const meaningOf = createHeadingRecognizer(currency);
   // Some programs begin a file with a line such as `sep=;`, from which Excel reads the separator.
   const told = known ?? /^\s*"?sep=(.)"?\s*(?:\r|\n|$)/i.exec(start)?.[1];
   let best: Pick<TableHeader, "separator" | "line" | "headings"> | undefined;
   let most = 0;
   let widest: readonly string[] = [];
-  for (const separator of told === undefined ? separators : [told]) {
+  for (const separator of told === undefined ? cellSeparators : [told]) {
     let left = headerSearchRecords;
     for (const { line, cells } of readRecords([start], separator)) {
       const headings = cells.map((cell) => cell.trim());
       const found = new Set(headings.flatMap((heading) => meaningOf(heading)?.column ?? []));
       for (const [column, heading] of named)
-        if (headingIndexesOf(heading, headings).length > 0) found.add(column);
-      const stores = headings.some((heading) => storeOf(heading) !== undefined) ? 1 : 0;
+        if (findHeadingIndexes(heading, headings).length > 0) found.add(column);
+      const stores = headings.some((heading) => parseLocationHeading(heading) !== undefined) ? 1 : 0;
       const count = recognizeShop(headings) === undefined ? found.size + stores : Number.POSITIVE_INFINITY;
       if (count > most) [best, most] = [{ separator, line, headings }, count];
       if (headings.length > widest.length) widest = headings;
@@ -70,18 +70,18 @@ export function findHeader(
   if (best === undefined)
     return {
       problem: `No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If the file uses other headings, map them to fields, as in ${columnFlag("name")}.`,
-      headings: offeredHeadings(widest),
+      headings: headingsToOffer(widest),
     };
   const { separator, line, headings } = best;
   const rows: (readonly string[])[] = [];
   for (const row of readRecords([start], separator))
     if (row.line > line && rows.push(row.cells) === sampleRows) break;
-  const shop = shopOf(headings, named);
+  const shop = detectShopFormat(headings, named);
   // If the user named a quantity column, the per-location quantity columns are ignored.
-  const stores = named.has("quantity") ? [] : storeColumns(headings, shop);
+  const stores = named.has("quantity") ? [] : findLocationColumns(headings, shop);
   const meanings = headings.map(meaningOf);
   for (const { place } of stores) meanings[place] = undefined;
-  const optionPlace = shop ? undefined : namedOptionIndex({ headings, meanings, rows }, named);
+  const optionPlace = shop ? undefined : findBareOptionColumn({ headings, meanings, rows }, named);
   const namedOption = named.get("options") === "" ? "" : headings[optionPlace ?? -1];
   const others = new Map(named);
   if (optionPlace !== undefined) {
@@ -89,7 +89,7 @@ export function findHeader(
     meanings[optionPlace] = undefined;
   }
   const choice = chooseColumns({ headings, meanings, rows }, others, shop && knownColumnIndexes(shop, named));
-  if (typeof choice === "string") return { line, problem: choice, headings: offeredHeadings(headings) };
+  if (typeof choice === "string") return { line, problem: choice, headings: headingsToOffer(headings) };
   const applied = shop?.format.applies?.flatMap((heading) => shop.placeOf(heading) ?? []) ?? [];
   const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
   const restrictions = shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
@@ -100,18 +100,21 @@ export function findHeader(
  * Recognises a shop platform's format by its headings. If the user chose a different name column, the file is read as a
  * generic table instead, because variant names are built from the platform's own name column.
  */
-function shopOf(headings: readonly string[], named: NamedColumns): ShopHeader | undefined {
+function detectShopFormat(headings: readonly string[], named: NamedColumns): ShopHeader | undefined {
   const shop = recognizeShop(headings);
-  const [place] = headingIndexesOf(named.get("name") ?? "", headings);
+  const [place] = findHeadingIndexes(named.get("name") ?? "", headings);
   return place === undefined || shop?.format.columns.name?.some((own) => shop.placeOf(own) === place)
     ? shop
     : undefined;
 }
 
-function storeColumns(headings: readonly string[], shop: ShopHeader | undefined): TableHeader["stores"] {
+function findLocationColumns(
+  headings: readonly string[],
+  shop: ShopHeader | undefined,
+): TableHeader["stores"] {
   return headings.flatMap((heading, place) => {
     const name = shop?.format.storeOf?.(heading);
-    const store = name ? { name } : storeOf(heading);
+    const store = name ? { name } : parseLocationHeading(heading);
     return store === undefined ? [] : [{ ...store, place, heading }];
   });
 }

@@ -6,10 +6,10 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import { shortenText } from "./cells/fitted-text.ts";
 import type { Pair } from "./cells/pair-list.ts";
 import type { TableVariant } from "./columns/item-row.ts";
-import { digest } from "./file-sources.ts";
-import { possibleNames, storedName, tidyText } from "./item-names.ts";
+import { sourceDigest } from "./file-sources.ts";
+import { cleanCellText, possibleNames, toStoredName } from "./item-names.ts";
 
-export const tableSystem = "table";
+export const genericTableSystem = "table";
 
 /**
  * Hashes each option's name and value to short digests. Markets store these digests, so the algorithm must never
@@ -17,12 +17,12 @@ export const tableSystem = "table";
  */
 export const optionDigests = (options: readonly Pair[]): readonly Pair[] =>
   options.map(({ name, value }) => ({
-    name: digest([name]).slice(0, 4),
-    value: digest([value]).slice(0, 8),
+    name: sourceDigest([name]).slice(0, 4),
+    value: sourceDigest([value]).slice(0, 8),
   }));
 
 /** Extracts the `optionDigests` from the stored source of an item that was imported from a generic table. */
-export const storedOptions = ({ variant }: ItemSource): readonly Pair[] =>
+export const storedOptionDigests = ({ variant }: ItemSource): readonly Pair[] =>
   Array.from(variant.matchAll(/(.{4})(.{8})/g), ([, name = "", value = ""]) => ({ name, value }));
 
 /**
@@ -30,10 +30,10 @@ export const storedOptions = ({ variant }: ItemSource): readonly Pair[] =>
  * column.
  */
 export function tableVariant(product: string, given: readonly Pair[], handle: string): TableVariant {
-  const name = storedName(product);
+  const name = toStoredName(product);
   const options = given.slice(0, requestLimits.optionsPerItem).map((option) => ({
-    name: shortenText(tidyText(option.name)),
-    value: shortenText(tidyText(option.value)),
+    name: shortenText(cleanCellText(option.name)),
+    value: shortenText(cleanCellText(option.value)),
   }));
   const variant = optionDigests(options)
     .map((option) => option.name + option.value)
@@ -41,7 +41,7 @@ export function tableVariant(product: string, given: readonly Pair[], handle: st
   return {
     name,
     options,
-    stored: { system: tableSystem, handle: digest([tableSystem, name]), variant },
+    stored: { system: genericTableSystem, handle: sourceDigest([genericTableSystem, name]), variant },
     ...possibleNames({ id: "", variant: { productId: handle || product, product, options } }, {}),
   };
 }

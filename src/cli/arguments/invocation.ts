@@ -9,7 +9,7 @@ import { programFolder } from "../../lib/module-url.ts";
 export type Environment = Readonly<NodeJS.ProcessEnv>;
 
 /** Returns what the user types to run this subcommand, such as `npm run bazaar -- status`. */
-export function invocationOf(subcommand: string, { npm_lifecycle_event: script }: Environment): string {
+export function commandToType(subcommand: string, { npm_lifecycle_event: script }: Environment): string {
   if (script === "start" && subcommand === "up") return "npm start --";
   if (script === subcommand && ["demo", "playground"].includes(script)) return `npm run ${script} --`;
   if (script === "bazaar") return `npm run bazaar -- ${subcommand}`;
@@ -37,14 +37,14 @@ export function rewriteCommandHints(
 ): string {
   const rewritten = text.replaceAll(
     /`bazaar ([a-z]+)/g,
-    (_, subcommand: string) => `\`${invocationOf(subcommand, environment)}`,
+    (_, subcommand: string) => `\`${commandToType(subcommand, environment)}`,
   );
   if (!isInstalled) return rewritten;
   return rewritten
     .replaceAll(/\bnpm run bazaar -- ([a-z]+)/g, (_, subcommand: string) =>
-      invocationOf(subcommand, environment),
+      commandToType(subcommand, environment),
     )
-    .replaceAll(/\bnpm start\b( --)?/g, () => invocationOf("up", environment));
+    .replaceAll(/\bnpm start\b( --)?/g, () => commandToType("up", environment));
 }
 
 /**

@@ -22,7 +22,7 @@ const lineBreak = 0x0a;
  * Detects the encoding by the byte order mark or, without one, by the zero bytes of the first characters: JSON begins
  * with ASCII characters.
  */
-function encodingOf([a, b, c, d]: Uint8Array): Encoding {
+function detectEncoding([a, b, c, d]: Uint8Array): Encoding {
   if (a === 0 && b === 0) return "utf-32";
   if (b === 0 && d === 0 && a !== undefined) return c === 0 ? "utf-32" : "utf-16le";
   if (a === 0xff && b === 0xfe) return c === 0 && d === 0 ? "utf-32" : "utf-16le";
@@ -45,7 +45,7 @@ function describeInvalidByte(bytes: Uint8Array): string {
 }
 
 export function decodeTextFile(bytes: Uint8Array): DecodedText {
-  const encoding = encodingOf(bytes);
+  const encoding = detectEncoding(bytes);
   if (encoding === "utf-32") return { ok: false, problem: "is in UTF-32. Save the file as UTF-8." };
   try {
     return { ok: true, text: new TextDecoder(encoding, { fatal: true }).decode(bytes) };
@@ -67,7 +67,7 @@ export type ParsedJson =
  * Runs `visitor` over the JSON text. If the nesting is so deep that the recursive parser overflows the stack, the walk
  * ends silently.
  */
-function walk(text: string, visitor: JSONVisitor): void {
+function visitJson(text: string, visitor: JSONVisitor): void {
   try {
     visit(text, visitor, { disallowComments: true });
   } catch (error) {
@@ -75,7 +75,7 @@ function walk(text: string, visitor: JSONVisitor): void {
   }
 }
 
-const pathText = (path: JSONPath): string =>
+const formatJsonPath = (path: JSONPath): string =>
   path.map((part, i) => (typeof part === "number" ? `[${part}]` : i === 0 ? part : `.${part}`)).join("");
 
 /** The maximum number of duplicate fields that are reported. */
@@ -85,13 +85,13 @@ function findDuplicateFields(text: string): readonly string[] {
   const repeated: string[] = [];
   /** For each JSON object that is still open, the field names seen in it so far. */
   const open: Set<string>[] = [];
-  walk(text, {
+  visitJson(text, {
     onObjectBegin: () => void open.push(new Set()),
     onObjectEnd: () => open.pop(),
     onObjectProperty(field, _offset, _length, _line, _column, pathOf) {
       const fields = open.at(-1);
       if (fields?.has(field) && repeated.length < duplicateFieldsMax)
-        repeated.push(pathText([...pathOf(), field]));
+        repeated.push(formatJsonPath([...pathOf(), field]));
       fields?.add(field);
     },
   });
@@ -112,7 +112,7 @@ function formatLineAndColumn(text: string, offset: number): string {
  */
 function describeUnexpectedToken(text: string): string | undefined {
   let end = text.length;
-  walk(text, {
+  visitJson(text, {
     onError(_, offset) {
       end = Math.min(end, offset);
     },

@@ -17,7 +17,7 @@ export interface LogChoice {
   readonly url?: string;
 }
 
-const embedded: LogChoice = { engine: "embedded" };
+const embeddedLog: LogChoice = { engine: "embedded" };
 
 export function logFlag(help: string): Flag<LogChoice> {
   const protocol = choice(["embedded", "course"], help);
@@ -31,7 +31,7 @@ export function logFlag(help: string): Flag<LogChoice> {
       );
     return { engine: protocol.parse(name, text) ?? "embedded" };
   };
-  return { help, placeholder: "embedded|URL|course", default: embedded, defaultText: "embedded", parse };
+  return { help, placeholder: "embedded|URL|course", default: embeddedLog, defaultText: "embedded", parse };
 }
 
 /** Declares a flag that accepts only the URL of an external log engine (etcd or PostgreSQL). */
@@ -40,7 +40,7 @@ export function engineFlag(help: string): Flag<LogChoice | undefined> {
 }
 
 /**
- * Declares a flag that accepts the URL of an external log engine (etcd or PostgreSQL), or `embedded` for the built-in
+ * Declares a flag that accepts the URL of an external log engine (etcd or PostgreSQL), or `embeddedLog` for the built-in
  * log.
  */
 export function optionalEngineFlag(help: string): Flag<LogChoice | undefined> {
@@ -54,7 +54,7 @@ export function optionalEngineFlag(help: string): Flag<LogChoice | undefined> {
  * Adds the password from the environment to an address that has only a user name. A password on the command line would
  * be visible to every user of the machine.
  */
-function withPassword(text: string, password = process.env.BAZAAR_LOG_PASSWORD): string {
+function addPasswordFromEnvironment(text: string, password = process.env.BAZAAR_LOG_PASSWORD): string {
   if (password === undefined) return text;
   return text.replace(
     /^([a-z]+:\/\/[^:@/]+)@/,
@@ -63,7 +63,7 @@ function withPassword(text: string, password = process.env.BAZAAR_LOG_PASSWORD):
 }
 
 function parseUrl(name: string, given: string): LogChoice {
-  const text = withPassword(given);
+  const text = addPasswordFromEnvironment(given);
   const address = parseEngineUrl(text);
   // The error does not quote the address, which may contain a password.
   if (typeof address === "string") throw usageFailure(`The address in --${name} ${address}.`);

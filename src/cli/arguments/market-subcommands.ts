@@ -5,7 +5,7 @@ import { choice, integer, number, text, texts, toggle } from "../../lib/command-
 import { data, json } from "../../lib/command-line/subcommand.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
 import { logLevels } from "../../protocol/log-record.ts";
-import { topics } from "../../protocol/timeline.ts";
+import { watchTopics } from "../../protocol/timeline.ts";
 import { engineFlag, logFlag } from "./log-flag.ts";
 import { archiveFlags, portMax, replicaCounts, subcommand } from "./subcommand-spec.ts";
 
@@ -155,7 +155,7 @@ export const marketSubcommands = {
   watch: subcommand({
     summary: "show events of all processes as they happen, such as elections and recoveries",
     flags: {
-      only: text("LIST", `only these topics, separated by commas: ${topics.join(", ")}`),
+      only: text("LIST", `only these topics, separated by commas: ${watchTopics.join(", ")}`),
       requests: toggle("also follow each request through the tiers; under load, a sample of them"),
       all: toggle("show every event, without combining frequent ones"),
       data,

@@ -15,7 +15,7 @@ async function parse(words: readonly string[]) {
   return { ...parsed, ...(await resolveFlags(parsed, {})) };
 }
 
-async function refusal(...words: string[]): Promise<string> {
+async function refusalMessage(...words: string[]): Promise<string> {
   try {
     await parse(words);
   } catch (error) {
@@ -78,7 +78,7 @@ test("flag values are parsed into their declared types, and omitted flags get th
 test("a flag that may be repeated collects all its values in a list", async () => {
   const parsed = await parse(["up", "--allow-origin", "https://a.example", "--allow-origin=*"]);
   assert.deepEqual(parsed.flags["allow-origin"], ["https://a.example", "*"]);
-  assert.match(await refusal("up", "--allow-origin="), /--allow-origin must not be empty/);
+  assert.match(await refusalMessage("up", "--allow-origin="), /--allow-origin must not be empty/);
 });
 
 test("the cache size may be 0, and log sizes may be fractions of a mebibyte", async () => {
@@ -99,38 +99,41 @@ test("operands and flags may appear in any order on the command line", async () 
 });
 
 test("a flag with a missing, empty, repeated or out-of-range value is refused", async () => {
-  assert.match(await refusal("up", "--port"), /--port needs a value/);
-  assert.match(await refusal("up", "--port", "--host", "x"), /--port needs a value/);
-  assert.match(await refusal("up", "--data="), /--data must not be empty/);
-  assert.match(await refusal("up", "--port", "1.5"), /integer/);
-  assert.match(await refusal("up", "--port", "-1"), /from 0 to 65535/);
-  assert.match(await refusal("shop", "--p", "2"), /from 0 to 1/);
-  assert.match(await refusal("up", "--port", "1", "--port", "2"), /given twice/);
-  assert.match(await refusal("status", "--json=yes"), /takes no value/);
+  assert.match(await refusalMessage("up", "--port"), /--port needs a value/);
+  assert.match(await refusalMessage("up", "--port", "--host", "x"), /--port needs a value/);
+  assert.match(await refusalMessage("up", "--data="), /--data must not be empty/);
+  assert.match(await refusalMessage("up", "--port", "1.5"), /integer/);
+  assert.match(await refusalMessage("up", "--port", "-1"), /from 0 to 65535/);
+  assert.match(await refusalMessage("shop", "--p", "2"), /from 0 to 1/);
+  assert.match(await refusalMessage("up", "--port", "1", "--port", "2"), /given twice/);
+  assert.match(await refusalMessage("status", "--json=yes"), /takes no value/);
   assert.match(
-    await refusal("up", "--frontends", "0"),
+    await refusalMessage("up", "--frontends", "0"),
     /--frontends must be an integer from 1 to 8, not "0"/,
   );
-  assert.match(await refusal("up", "--catalogs", "9"), /from 0 to 8/);
-  assert.match(await refusal("up", "--cache", "on"), /an integer from 0 to 100000, or off, not "on"/);
+  assert.match(await refusalMessage("up", "--catalogs", "9"), /from 0 to 8/);
+  assert.match(await refusalMessage("up", "--cache", "on"), /an integer from 0 to 100000, or off, not "on"/);
   assert.match(
-    await refusal("up", "--log", "127.0.0.1:2379"),
+    await refusalMessage("up", "--log", "127.0.0.1:2379"),
     /--log must begin with etcd:\/\/ or postgres:\/\//,
   );
-  assert.match(await refusal("up", "--log-segment", "0.05"), /--log-segment must be a number from 0.0625/);
+  assert.match(
+    await refusalMessage("up", "--log-segment", "0.05"),
+    /--log-segment must be a number from 0.0625/,
+  );
 });
 
 test("a misspelt subcommand, flag or choice is refused with a suggestion", async () => {
-  assert.match(await refusal("strat"), /Did you mean `start`\?/);
-  assert.match(await refusal("up", "--ordres", "1"), /Did you mean --orders\?/);
-  assert.match(await refusal("shop", "--sides", "byu"), /Did you mean --sides buy\?/);
-  assert.doesNotMatch(await refusal("zzzzzz"), /Did you mean/);
-  assert.doesNotMatch(await refusal("up", "--orders", "4"), /Did you mean/);
+  assert.match(await refusalMessage("strat"), /Did you mean `start`\?/);
+  assert.match(await refusalMessage("up", "--ordres", "1"), /Did you mean --orders\?/);
+  assert.match(await refusalMessage("shop", "--sides", "byu"), /Did you mean --sides buy\?/);
+  assert.doesNotMatch(await refusalMessage("zzzzzz"), /Did you mean/);
+  assert.doesNotMatch(await refusalMessage("up", "--orders", "4"), /Did you mean/);
 });
 
 test("properties of Object.prototype are not mistaken for subcommands or flags", async () => {
-  assert.match(await refusal("constructor"), /no subcommand/);
-  assert.match(await refusal("up", "--constructor"), /no flag/);
+  assert.match(await refusalMessage("constructor"), /no subcommand/);
+  assert.match(await refusalMessage("up", "--constructor"), /no flag/);
 });
 
 test("help lists every subcommand but the internal ones, and every flag of a subcommand", () => {

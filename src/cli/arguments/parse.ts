@@ -8,7 +8,7 @@ import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { type Flag, type Flags, quoteForMessage } from "../../lib/command-line/flags.ts";
 import { config } from "../../lib/command-line/subcommand.ts";
 import { nearest } from "../../lib/nearest.ts";
-import { type Environment, invocationOf } from "./invocation.ts";
+import { commandToType, type Environment } from "./invocation.ts";
 import type { SubcommandSpec } from "./subcommand-spec.ts";
 import { subcommands } from "./subcommand-table.ts";
 
@@ -26,17 +26,21 @@ type ParsedCommandLine =
   | ParsedSubcommand;
 
 const isSubcommand = (word: string): boolean => Object.hasOwn(subcommands, word);
-export const specOf = (subcommand: string): SubcommandSpec => present(subcommands[subcommand], subcommand);
+export const subcommandSpec = (subcommand: string): SubcommandSpec =>
+  present(subcommands[subcommand], subcommand);
 
 /** Returns the flags that the subcommand's `--help` lists. */
-export function listedFlags(subcommand: string): Flags {
-  const { flags, internal } = specOf(subcommand);
+export function flagsListedInHelp(subcommand: string): Flags {
+  const { flags, internal } = subcommandSpec(subcommand);
   return flags.data === undefined || internal ? flags : { ...flags, config };
 }
 
 /** Every flag that the subcommand accepts. */
-export function flagsOf(subcommand: string): Flags {
-  return { ...(specOf(subcommand).settings === "all" && specOf("up").flags), ...listedFlags(subcommand) };
+export function acceptedFlags(subcommand: string): Flags {
+  return {
+    ...(subcommandSpec(subcommand).settings === "all" && subcommandSpec("up").flags),
+    ...flagsListedInHelp(subcommand),
+  };
 }
 
 function unknownFlagFailure(subcommand: string, flags: SubcommandSpec["flags"], name: string): Error {
@@ -49,9 +53,9 @@ function unknownFlagFailure(subcommand: string, flags: SubcommandSpec["flags"], 
   );
 }
 
-type Token = ReturnType<typeof tokensOf>[number];
+type Token = ReturnType<typeof tokenizeArguments>[number];
 
-function tokensOf(flags: SubcommandSpec["flags"], words: readonly string[]) {
+function tokenizeArguments(flags: SubcommandSpec["flags"], words: readonly string[]) {
   const options = Object.fromEntries(
     Object.entries(flags).map(([name, { placeholder }]) => {
       return [name, { type: placeholder === undefined ? ("boolean" as const) : ("string" as const) }];
@@ -76,11 +80,11 @@ function readFlag(flag: Flag, { name, value, inlineValue }: Extract<Token, { kin
 }
 
 function parseSubcommand(subcommand: string, words: readonly string[]): ParsedCommandLine {
-  const { operands: names = [] } = specOf(subcommand);
-  const flags = flagsOf(subcommand);
+  const { operands: names = [] } = subcommandSpec(subcommand);
+  const flags = acceptedFlags(subcommand);
   const given = new Map<string, readonly string[]>();
   const operands: string[] = [];
-  for (const token of tokensOf(flags, words)) {
+  for (const token of tokenizeArguments(flags, words)) {
     if (token.kind === "positional") operands.push(token.value);
     if (token.kind !== "option") continue;
     const { name } = token;
@@ -121,7 +125,7 @@ export function requireFlagsPassedOn(
 ): void {
   const { npm_lifecycle_event: script = "" } = environment;
   if (!["start", "bazaar", "demo", "playground"].includes(script) || !isSubcommand(subcommand)) return;
-  const notPassedOn = Object.keys(flagsOf(subcommand)).filter((name) => {
+  const notPassedOn = Object.keys(acceptedFlags(subcommand)).filter((name) => {
     const isGiven = words.some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
     return (
       !npmFlags.has(name) && !isGiven && environment[`npm_config_${name.replaceAll("-", "_")}`] !== undefined
@@ -131,7 +135,7 @@ export function requireFlagsPassedOn(
   const names = notPassedOn.map((name) => `--${name}`).join(" and ");
   throw usageFailure(
     `npm did not pass on ${names}.`,
-    `Put the flags of bazaar after a double dash: \`${invocationOf(subcommand, environment)} --${notPassedOn[0]} …\`.`,
+    `Put the flags of bazaar after a double dash: \`${commandToType(subcommand, environment)} --${notPassedOn[0]} …\`.`,
   );
 }
 
@@ -180,8 +184,8 @@ export function helpText(subcommand: string | undefined): string {
     });
     return `bazaar: an order-and-inventory service that never oversells.\n\nUsage: bazaar <subcommand> [flags]\n\n${formatColumns(rows)}\nbazaar <subcommand> --help lists the flags of a subcommand.\n`;
   }
-  const { summary, operands = [], notes = [] } = specOf(subcommand);
-  const rows = Object.entries(listedFlags(subcommand)).map(([name, flag]): [string, string] => {
+  const { summary, operands = [], notes = [] } = subcommandSpec(subcommand);
+  const rows = Object.entries(flagsListedInHelp(subcommand)).map(([name, flag]): [string, string] => {
     const usage = flag.placeholder === undefined ? `--${name}` : `--${name} ${flag.placeholder}`;
     const hasDefault = typeof flag.default === "string" || typeof flag.default === "number";
     return [usage, flag.help + (hasDefault ? ` (default ${flag.default})` : "")];

@@ -53,7 +53,7 @@ const linesBefore = (text: string, offset: number): readonly string[] =>
   text.slice(0, offset).split(/\r\n?|\n/);
 
 /** Parses the top-level properties of a settings file. Errors do not quote the file, which may contain a password. */
-function propertiesOf(path: string, text: string): readonly Node[] {
+function parseTopLevelProperties(path: string, text: string): readonly Node[] {
   if (text.trim() === "") throw usageFailure(`${path} is empty.`, formatHint);
   const errors: ParseError[] = [];
   let root: Node | undefined;
@@ -94,7 +94,7 @@ function adviceForUnknownKey(key: string, keys: readonly string[]): string {
 }
 
 const isScalar = ({ type }: Node): boolean => type === "string" || type === "number" || type === "boolean";
-const textOf = ({ value }: Node): string => String(value).trim();
+const scalarToText = ({ value }: Node): string => String(value).trim();
 
 /**
  * Reads the entries of a settings file, skipping `null` values. Throws `CommandFailure` if the file is invalid or has a
@@ -108,7 +108,7 @@ export async function readSettingsFile(
   const text = await readText(path, `${path}, which ${origin} names,`);
   const entries = new Map<string, FileEntry>();
   const seen = new Set<string>();
-  for (const { offset, children: [name, node] = [] } of propertiesOf(path, text)) {
+  for (const { offset, children: [name, node] = [] } of parseTopLevelProperties(path, text)) {
     const key = String(name?.value);
     const line = linesBefore(text, offset).length;
     const subject = `${quoteForMessage(key)} in ${path}, line ${line},`;
@@ -120,7 +120,7 @@ export async function readSettingsFile(
     const list = node.type === "array" ? (node.children ?? []) : undefined;
     if (!(list ?? [node]).every(isScalar))
       throw usageFailure(`${subject} must be a string, a number, true, false, or a list of strings.`);
-    const value = list?.map(textOf) ?? textOf(node);
+    const value = list?.map(scalarToText) ?? scalarToText(node);
     // Catches Windows paths written with single backslashes: JSON reads \t in "C:\temp" as a control character, and
     // likewise the other escapes.
     if (/\p{Cc}/u.test(`${value}`))

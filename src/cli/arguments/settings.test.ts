@@ -5,35 +5,37 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import { envVariableOf, secretVariables } from "../../lib/command-line/setting.ts";
-import { bucketOf } from "../../storage/archive/objects/location.ts";
-import { parseCommandLine, specOf } from "./parse.ts";
+import { parseBucket } from "../../storage/archive/objects/location.ts";
+import { parseCommandLine, subcommandSpec } from "./parse.ts";
 import { misspeltVariableWarnings, type ResolvedFlags, resolveFlags } from "./settings.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bazaar-settings-"));
 after(() => rmSync(directory, { recursive: true }));
 
-let files = 0;
-function file(content: string | Uint8Array): string {
-  const path = join(directory, `${files++}`);
+let fileCount = 0;
+function writeTempFile(content: string | Uint8Array): string {
+  const path = join(directory, `${fileCount++}`);
   writeFileSync(path, content);
   return path;
 }
 
-const withFile = (settings: object): NodeJS.ProcessEnv => ({ BAZAAR_CONFIG: file(JSON.stringify(settings)) });
+const environmentWithSettingsFile = (settings: object): NodeJS.ProcessEnv => ({
+  BAZAAR_CONFIG: writeTempFile(JSON.stringify(settings)),
+});
 
-async function resolved(command: string, environment: NodeJS.ProcessEnv): Promise<ResolvedFlags> {
+async function resolveCommand(command: string, environment: NodeJS.ProcessEnv): Promise<ResolvedFlags> {
   const parsed = parseCommandLine(command.split(" "));
   assert.ok(parsed.kind === "run");
   return await resolveFlags(parsed, environment);
 }
 
 async function assertFlags(command: string, environment: NodeJS.ProcessEnv, expected: object): Promise<void> {
-  const { flags } = await resolved(command, environment);
+  const { flags } = await resolveCommand(command, environment);
   assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, flags[name]])), expected);
 }
 
-async function refusal(environment: NodeJS.ProcessEnv): Promise<string> {
-  const error = await resolved("up", environment).catch((thrown: unknown) => thrown);
+async function refusalMessage(environment: NodeJS.ProcessEnv): Promise<string> {
+  const error = await resolveCommand("up", environment).catch((thrown: unknown) => thrown);
   assert.ok(error instanceof CommandFailure, `accepted: ${JSON.stringify(environment)}`);
   assert.equal(error.exitCode, 2);
   return [error.message, ...error.advice].join("\n");
@@ -41,7 +43,7 @@ async function refusal(environment: NodeJS.ProcessEnv): Promise<string> {
 
 test("flags override variables, variables override the settings file, and lists are replaced rather than merged", async () => {
   const environment = {
-    ...withFile({
+    ...environmentWithSettingsFile({
       port: 1,
       catalogs: 1,
       frontends: 4,
@@ -65,14 +67,14 @@ test("every flag of the up subcommand can also be set by its own environment var
     "BAZAAR_KEY",
     "BAZAAR_FLAGS",
   ];
-  for (const name of Object.keys(specOf("up").flags)) {
+  for (const name of Object.keys(subcommandSpec("up").flags)) {
     assert.ok(!taken.includes(envVariableOf(name)), name);
     for (const [environment, origin] of [
       [{ [envVariableOf(name)]: "1" }, envVariableOf(name)],
-      [withFile({ [name]: 1 }), "line 1"],
+      [environmentWithSettingsFile({ [name]: 1 }), "line 1"],
     ] as const) {
       // An error about an invalid value also proves that the variable was read.
-      const said = await resolved("up", environment).then(
+      const said = await resolveCommand("up", environment).then(
         ({ settings }) => settings.find((setting) => setting.name === name)?.origin,
         ({ advice }: CommandFailure) => advice.find((line) => line.includes(" is set by ")),
       );
@@ -87,7 +89,11 @@ test("unrelated environment variables are ignored silently, but a misspelt setti
     ...{ BAZAAR_SERVICE_HOST: "10.0.0.1", BAZAAR_SERVICE_PORT: "8000", BAZAAR_CONSOLE_TOKEN: "t" },
     ...{ BAZAAR_URL: "http://shop", BAZAAR_KEY: "k", BAZAAR_FLAGS: "--lab", BAZAAR_TEST_SEED: "1" },
   };
-  await assertFlags("up", { ...foreign, ...withFile({ port: 9 }) }, { port: 9, host: "127.0.0.1" });
+  await assertFlags(
+    "up",
+    { ...foreign, ...environmentWithSettingsFile({ port: 9 }) },
+    { port: 9, host: "127.0.0.1" },
+  );
   assert.deepEqual(misspeltVariableWarnings(foreign), []);
   assert.match(misspeltVariableWarnings({ BAZAAR_ACESS: "shop" }).join(), /Did you mean BAZAAR_ACCESS\?/);
   assert.match(
@@ -97,7 +103,11 @@ test("unrelated environment variables are ignored silently, but a misspelt setti
 });
 
 test("subcommands other than `up` read only the data directory from environment variables and the settings file", async () => {
-  const environment = { ...withFile({ data: "/srv/a", lab: true }), BAZAAR_PORT: "1", BAZAAR_ORDERS: "5" };
+  const environment = {
+    ...environmentWithSettingsFile({ data: "/srv/a", lab: true }),
+    BAZAAR_PORT: "1",
+    BAZAAR_ORDERS: "5",
+  };
   await assertFlags("console", environment, { data: "/srv/a", port: 0, lab: false });
   await assertFlags("rehearse", { ...environment, BAZAAR_DATA: "b" }, { data: "b", orders: "3" });
   await assertFlags(
@@ -107,7 +117,7 @@ test("subcommands other than `up` read only the data directory from environment 
   );
   await assertFlags(
     "down --data c",
-    { BAZAAR_CONFIG: file("{"), BAZAAR_SECRET_FILE: directory },
+    { BAZAAR_CONFIG: writeTempFile("{"), BAZAAR_SECRET_FILE: directory },
     { data: "c" },
   );
 });
@@ -118,7 +128,7 @@ test("if --log and --join are both set, the one from the source with higher prec
   await assertFlags("up --log embedded", joins, { join: undefined });
   await assertFlags(
     "up",
-    { ...joins, ...withFile({ log: "course" }) },
+    { ...joins, ...environmentWithSettingsFile({ log: "course" }) },
     { join: etcd, log: { engine: "embedded" } },
   );
   await assertFlags("restore f", joins, { log: etcd, orders: "1", "host-name": "b" });
@@ -126,10 +136,14 @@ test("if --log and --join are both set, the one from the source with higher prec
 });
 
 test("relative paths in the settings file are resolved against its directory, and other values are unchanged", async () => {
-  await assertFlags("up", withFile({ data: "d", market: "m.json", "tls-key": "/k", host: "h" }), {
-    ...{ data: join(directory, "d"), market: join(directory, "m.json"), "tls-key": "/k", host: "h" },
-  });
-  await assertFlags("up", withFile({ market: "toys", data: "toys" }), {
+  await assertFlags(
+    "up",
+    environmentWithSettingsFile({ data: "d", market: "m.json", "tls-key": "/k", host: "h" }),
+    {
+      ...{ data: join(directory, "d"), market: join(directory, "m.json"), "tls-key": "/k", host: "h" },
+    },
+  );
+  await assertFlags("up", environmentWithSettingsFile({ market: "toys", data: "toys" }), {
     market: "toys",
     data: join(directory, "toys"),
   });
@@ -138,14 +152,18 @@ test("relative paths in the settings file are resolved against its directory, an
 test("the settings file may have a byte order mark, UTF-16 encoding, CRLF line ends, comments and trailing commas", async () => {
   const text = '\ufeff// mine\r\n{ "port": "9", /* off */ "cache": null,\r\n"host-name": " köln ", }\r\n';
   for (const bytes of [Buffer.from(text), Buffer.from(text, "utf16le")])
-    await assertFlags(`up --config ${file(bytes)}`, {}, { port: 9, cache: undefined, "host-name": "köln" });
+    await assertFlags(
+      `up --config ${writeTempFile(bytes)}`,
+      {},
+      { port: 9, cache: undefined, "host-name": "köln" },
+    );
 });
 
 test("the error for an invalid setting names the environment variable or the line of the settings file that set it", async () => {
-  assert.match(await refusal({ BAZAAR_PORT: "http" }), /integer.*\n--port is set by BAZAAR_PORT\./);
-  assert.match(await refusal({ BAZAAR_LAB: "maybe" }), /true or false.*\n.*BAZAAR_LAB/);
+  assert.match(await refusalMessage({ BAZAAR_PORT: "http" }), /integer.*\n--port is set by BAZAAR_PORT\./);
+  assert.match(await refusalMessage({ BAZAAR_LAB: "maybe" }), /true or false.*\n.*BAZAAR_LAB/);
   assert.match(
-    await refusal({ BAZAAR_CONFIG: directory }),
+    await refusalMessage({ BAZAAR_CONFIG: directory }),
     /which BAZAAR_CONFIG names, cannot be read: EISDIR/,
   );
   const mistakes: readonly (readonly [string, RegExp])[] = [
@@ -166,17 +184,17 @@ test("the error for an invalid setting names the environment variable or the lin
     [" ".repeat(70_000), /more than 64 KiB/],
   ];
   for (const [text, expected] of mistakes)
-    assert.match(await refusal({ BAZAAR_CONFIG: file(text) }), expected);
+    assert.match(await refusalMessage({ BAZAAR_CONFIG: writeTempFile(text) }), expected);
 });
 
 test("a secret given in a _FILE variable is loaded into the environment, and is hidden in the list of settings", async () => {
   const environment = {
     BAZAAR_TOKEN: "",
-    BAZAAR_TOKEN_FILE: file("\ufeffsesame \r\n"),
-    BAZAAR_LOG_PASSWORD_FILE: file("sesame \n"),
+    BAZAAR_TOKEN_FILE: writeTempFile("\ufeffsesame \r\n"),
+    BAZAAR_LOG_PASSWORD_FILE: writeTempFile("sesame \n"),
     AWS_SECRET_ACCESS_KEY: "sesame",
   };
-  const { settings } = await resolved("up --log postgres://shop:sesame@db/shop", environment);
+  const { settings } = await resolveCommand("up --log postgres://shop:sesame@db/shop", environment);
   assert.deepEqual(environment, {
     BAZAAR_TOKEN: "sesame",
     BAZAAR_LOG_PASSWORD: "sesame ",
@@ -187,19 +205,25 @@ test("a secret given in a _FILE variable is loaded into the environment, and is 
 });
 
 test("a secret file that is empty, missing or has extra content is refused without showing the secret", async () => {
-  assert.match(await refusal({ BAZAAR_TOKEN_FILE: file("\n") }), /BAZAAR_TOKEN_FILE names is empty/);
-  assert.match(await refusal({ BAZAAR_TOKEN_FILE: file("a\nb") }), /not one line/);
-  assert.match(await refusal({ BAZAAR_TOKEN_FILE: file("a"), BAZAAR_TOKEN: "b" }), /both set/);
-  const mistaken = await refusal({ BAZAAR_TOKEN_FILE: "sesame" });
+  assert.match(
+    await refusalMessage({ BAZAAR_TOKEN_FILE: writeTempFile("\n") }),
+    /BAZAAR_TOKEN_FILE names is empty/,
+  );
+  assert.match(await refusalMessage({ BAZAAR_TOKEN_FILE: writeTempFile("a\nb") }), /not one line/);
+  assert.match(
+    await refusalMessage({ BAZAAR_TOKEN_FILE: writeTempFile("a"), BAZAAR_TOKEN: "b" }),
+    /both set/,
+  );
+  const mistaken = await refusalMessage({ BAZAAR_TOKEN_FILE: "sesame" });
   assert.match(mistaken, /cannot be read: ENOENT/);
   assert.doesNotMatch(mistaken, /sesame/);
 });
 
 test("the S3 archive rereads its secret access key from a file, and keeps the previous key while the file is empty", async () => {
-  const path = file("first\n");
+  const path = writeTempFile("first\n");
   const environment = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY_FILE: path };
-  await resolved("up", environment);
-  const { credentials } = bucketOf("s3://shop", environment);
+  await resolveCommand("up", environment);
+  const { credentials } = parseBucket("s3://shop", environment);
   assert.equal((await credentials.load()).secretAccessKey, "first");
   for (const text of ["second\n", ""]) {
     writeFileSync(path, text);

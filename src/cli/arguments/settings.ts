@@ -9,8 +9,8 @@ import { present } from "../../lib/assert.ts";
 import { CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { type Flag, type Flags, quoteForMessage } from "../../lib/command-line/flags.ts";
 import {
+  type EffectiveSetting,
   envVariableOf,
-  type SettingInForce,
   secretPlaceholder,
   secretVariables,
   sourceFileVariable,
@@ -18,17 +18,17 @@ import {
 import { nearest } from "../../lib/nearest.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import type { Environment } from "./invocation.ts";
-import { flagsOf, type ParsedSubcommand, specOf } from "./parse.ts";
+import { acceptedFlags, type ParsedSubcommand, subcommandSpec } from "./parse.ts";
 
 /** The sources of settings, in order of precedence. */
-const sources = ["flag", "variable", "file"] as const;
+const settingSources = ["flag", "variable", "file"] as const;
 
 interface RawSetting {
   /**
    * The unparsed values. Only a repeatable flag has several. A boolean flag's value is a word such as "true" or "off".
    */
   readonly texts: readonly string[];
-  readonly source: (typeof sources)[number];
+  readonly source: (typeof settingSources)[number];
   /** Where the setting comes from: a flag, a variable, or a line of the settings file. */
   readonly origin: string;
 }
@@ -36,10 +36,10 @@ interface RawSetting {
 export interface ResolvedFlags {
   readonly flags: Readonly<Record<string, unknown>>;
   /** The settings that the subcommand takes, with secrets hidden. */
-  readonly settings: readonly SettingInForce[];
+  readonly settings: readonly EffectiveSetting[];
 }
 
-const upFlags = specOf("up").flags;
+const upFlags = subcommandSpec("up").flags;
 /** Environment variables that `config` shows although they have no corresponding flag. */
 const displayedVariables = [
   "AWS_REGION",
@@ -51,8 +51,8 @@ const displayedVariables = [
 ];
 
 /** Returns the names of the settings that a subcommand reads from environment variables and the `--config` file. */
-function settingsTakenBy(subcommand: string): readonly string[] {
-  const { flags, settings = [], internal } = specOf(subcommand);
+function settingNamesReadBy(subcommand: string): readonly string[] {
+  const { flags, settings = [], internal } = subcommandSpec(subcommand);
   if (settings === "all") return Object.keys(upFlags);
   return internal || flags.data === undefined ? [] : ["data", ...settings];
 }
@@ -72,8 +72,8 @@ const isRereadable = (path: string): boolean =>
 async function loadSecrets(
   names: readonly string[],
   environment: NodeJS.ProcessEnv,
-): Promise<SettingInForce[]> {
-  const loaded: SettingInForce[] = [];
+): Promise<EffectiveSetting[]> {
+  const loaded: EffectiveSetting[] = [];
   for (const name of names) {
     const path = environment[`${name}_FILE`]?.trim();
     if (path && environment[name])
@@ -89,12 +89,12 @@ async function loadSecrets(
   return loaded;
 }
 
-function effectiveVariable(name: string, value: string | undefined): SettingInForce {
+function effectiveVariable(name: string, value: string | undefined): EffectiveSetting {
   if (!value) return { name, value: null, source: "default" };
   return { name, value: withoutPassword(value), source: "variable", origin: name };
 }
 
-function fromVariable(name: string, environment: Environment): RawSetting | undefined {
+function readSettingFromEnvironment(name: string, environment: Environment): RawSetting | undefined {
   const origin = envVariableOf(name);
   const text = environment[origin]?.trim();
   // Ignores URLs in port variables: if a Kubernetes Service is named bazaar, every pod gets a variable such as
@@ -111,7 +111,7 @@ function resolveIfPath(directory: string, { placeholder = "" }: Flag, text: stri
   return /\b(FILE|DIR)\b/.test(placeholder) && !isName ? resolve(directory, text) : text;
 }
 
-async function fromFile({
+async function readSettingsFromFile({
   texts: [path = ""],
   origin,
 }: RawSetting): Promise<ReadonlyMap<string, RawSetting>> {
@@ -135,7 +135,7 @@ function reconcileLogAndJoin(given: Map<string, RawSetting>, flags: Flags): void
   const [log, join] = [given.get("log"), given.get("join")];
   if (join === undefined) return;
   if (log !== undefined && log.source !== join.source)
-    given.delete(sources.indexOf(log.source) < sources.indexOf(join.source) ? "join" : "log");
+    given.delete(settingSources.indexOf(log.source) < settingSources.indexOf(join.source) ? "join" : "log");
   if (flags.join === undefined && given.has("join")) given.set("log", join);
 }
 
@@ -145,22 +145,22 @@ async function collectRawSettings(
 ): Promise<Map<string, RawSetting>> {
   const given = new Map<string, RawSetting>();
   for (const [name, texts] of words) given.set(name, { texts, source: "flag", origin: `--${name}` });
-  const names = settingsTakenBy(subcommand);
+  const names = settingNamesReadBy(subcommand);
   const fill = (settingNames: readonly string[], find: (name: string) => RawSetting | undefined): void => {
     for (const name of settingNames) {
       const found = given.get(name) ?? find(name);
       if (found !== undefined) given.set(name, found);
     }
   };
-  fill([...names, "config"], (name) => fromVariable(name, environment));
+  fill([...names, "config"], (name) => readSettingFromEnvironment(name, environment));
   const file = given.get("config");
   // The settings file is read only if a setting is still missing, so that `down --data DIR` works even if the file is
   // invalid.
   if (file !== undefined && names.some((name) => !given.has(name))) {
-    const entries = await fromFile(file);
+    const entries = await readSettingsFromFile(file);
     fill(names, (name) => entries.get(name));
   }
-  reconcileLogAndJoin(given, flagsOf(subcommand));
+  reconcileLogAndJoin(given, acceptedFlags(subcommand));
   return given;
 }
 
@@ -180,7 +180,7 @@ function effectiveSetting(
   flag: Flag,
   parsed: unknown,
   given: RawSetting | undefined,
-): SettingInForce {
+): EffectiveSetting {
   const show = (text: string): string => withoutPassword(resolveIfPath(".", flag, text));
   const [text] = given?.texts ?? [flag.defaultText ?? (typeof parsed === "string" ? parsed : undefined)];
   const isPlain = typeof parsed === "boolean" || (typeof parsed === "number" && text !== "off");
@@ -199,7 +199,7 @@ export function misspeltVariableWarnings(environment: Environment): readonly str
   const prefix = envVariableOf("");
   const secrets = secretVariables.filter((name) => name.startsWith(prefix));
   const known = [
-    ...Object.keys(flagsOf("up")).map(envVariableOf),
+    ...Object.keys(acceptedFlags("up")).map(envVariableOf),
     ...secrets,
     ...secrets.map((name) => `${name}_FILE`),
   ];
@@ -214,13 +214,16 @@ export function misspeltVariableWarnings(environment: Environment): readonly str
   });
 }
 
-type Origin = Pick<SettingInForce, "name" | "source" | "origin">;
+type SettingOrigin = Pick<EffectiveSetting, "name" | "source" | "origin">;
 
 /**
  * For each flag that an error message mentions, adds a line such as "--port is set by BAZAAR_PORT." if the value came
  * from an environment variable or the settings file.
  */
-export function withSettingOrigins(failure: CommandFailure, settings: readonly Origin[]): CommandFailure {
+export function withSettingOrigins(
+  failure: CommandFailure,
+  settings: readonly SettingOrigin[],
+): CommandFailure {
   const { exitCode, message, advice } = failure;
   const named = new Set([message, ...advice].join(" ").match(/--[a-z][a-z-]*/g));
   const origins = settings.flatMap(({ name, source, origin }) =>
@@ -236,15 +239,15 @@ export async function resolveFlags(
   run: ParsedSubcommand,
   environment: NodeJS.ProcessEnv,
 ): Promise<ResolvedFlags> {
-  const names = settingsTakenBy(run.subcommand);
+  const names = settingNamesReadBy(run.subcommand);
   // Most subcommands only call a running market, and need only BAZAAR_TOKEN. Their user may lack permission to read the
   // files of the other secrets.
-  const needed = specOf(run.subcommand).settings === undefined ? ["BAZAAR_TOKEN"] : secretVariables;
+  const needed = subcommandSpec(run.subcommand).settings === undefined ? ["BAZAAR_TOKEN"] : secretVariables;
   const secrets = await loadSecrets(names.length === 0 ? [] : needed, environment);
   const given = await collectRawSettings(run, environment);
   const flags: Record<string, unknown> = {};
-  const settings: SettingInForce[] = [];
-  for (const [name, flag] of Object.entries(flagsOf(run.subcommand))) {
+  const settings: EffectiveSetting[] = [];
+  for (const [name, flag] of Object.entries(acceptedFlags(run.subcommand))) {
     const found = given.get(name);
     try {
       const value = found === undefined ? flag.default : parseSettingValue(name, flag, found);

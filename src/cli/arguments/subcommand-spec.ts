@@ -1,6 +1,6 @@
 import type { ExitCode } from "../../lib/command-line/command-failure.ts";
 import { type Flags, type FlagValues, number, text } from "../../lib/command-line/flags.ts";
-import type { SettingInForce } from "../../lib/command-line/setting.ts";
+import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import type { Subcommand } from "../../lib/command-line/subcommand.ts";
 import type { ControlRequest } from "../../processes/supervisor/control/control.ts";
 
@@ -16,7 +16,7 @@ export interface SubcommandSpec<Given extends Flags = Flags> extends Subcommand<
 
 export interface SubcommandProgram {
   /** Runs the subcommand. The actual type of `flags` is inferred from the subcommand's declaration. */
-  run(flags: never, operands: readonly string[], settings: readonly SettingInForce[]): Promise<ExitCode>;
+  run(flags: never, operands: readonly string[], settings: readonly EffectiveSetting[]): Promise<ExitCode>;
 }
 
 /** Returns the subcommand declaration unchanged. It exists so that the compiler infers the types of the flags. */

@@ -4,7 +4,7 @@ import { DurationHistogram } from "../../lib/duration-histogram.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
 import type { Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { clusterOf as plainCluster } from "../../ui/model/cluster.test-support.ts";
+import { makeClusterStatus as plainCluster } from "../../ui/model/cluster.test-support.ts";
 import type { ProcessRow } from "../../ui/model/majority.ts";
 import { type DoctorFacts, diagnose } from "./doctor-checks.ts";
 
@@ -13,33 +13,33 @@ const disks = [disk, { ...disk, host: "b" }];
 
 const archive = { location: "/archive", lagMs: 900, isRestorable: true, fullCopyAtMs: 1, gaps: [] };
 
-const acknowledged = { gaps: [{ fromMs: 0, toMs: 1 }], damaged: ["a"] };
+const acknowledgedWarnings = { gaps: [{ fromMs: 0, toMs: 1 }], damaged: ["a"] };
 
 /**
  * Builds a cluster status in which every replica reports a healthy archive. `changes` overrides fields of single
  * processes.
  */
-const clusterOf: typeof plainCluster = (changes = {}, others = {}) => {
+const clusterWithArchive: typeof plainCluster = (changes = {}, others = {}) => {
   const replicas = [1, 2, 3].map((id) => [`order-${id}`, { archive, ...changes[`order-${id}`] }]);
   return plainCluster({ ...changes, ...Object.fromEntries(replicas) }, others);
 };
 
-function archivedAs(
+function factsWithArchiveStatus(
   report: Partial<ArchiveStatus> | undefined,
   ids = [1, 2, 3],
 ): Pick<DoctorFacts, "cluster"> {
   const rows = ids.map((id) => [`order-${id}`, { archive: report && { ...archive, ...report } }]);
-  return { cluster: clusterOf(Object.fromEntries(rows)) };
+  return { cluster: clusterWithArchive(Object.fromEntries(rows)) };
 }
 
-const frontendWith = (
+const factsWithFrontend = (
   row: Partial<ProcessRow>,
   others: Partial<ClusterStatus> = {},
 ): Pick<DoctorFacts, "cluster"> => ({
-  cluster: clusterOf({ "frontend-1": { access: "shop", ...row } }, { disks, ...others }),
+  cluster: clusterWithArchive({ "frontend-1": { access: "shop", ...row } }, { disks, ...others }),
 });
 
-function measured(name: string, value: Sample["value"], labels = {}): Pick<DoctorFacts, "metrics"> {
+function factsWithMetric(name: string, value: Sample["value"], labels = {}): Pick<DoctorFacts, "metrics"> {
   const samples = [
     { name, value, labels } as Sample,
     { name: "bazaar_connections_max", value: 20_000 } as const,
@@ -47,15 +47,15 @@ function measured(name: string, value: Sample["value"], labels = {}): Pick<Docto
   return { metrics: [{ process: "frontend-1", role: "frontend", samples }] };
 }
 
-function writes(quick: number, slow: number): Pick<DoctorFacts, "metrics"> {
+function factsWithLogWrites(quick: number, slow: number): Pick<DoctorFacts, "metrics"> {
   const durations = new DurationHistogram();
   for (let i = 0; i < quick + slow; i++) durations.add(i < quick ? 100 : 101);
-  return measured("bazaar_log_write_duration_seconds", durations.counts());
+  return factsWithMetric("bazaar_log_write_duration_seconds", durations.counts());
 }
 
-const healthy: DoctorFacts = {
-  ...frontendWith({}),
-  ...measured("bazaar_certificate_left_seconds", 7 * 86_400),
+const healthyFacts: DoctorFacts = {
+  ...factsWithFrontend({}),
+  ...factsWithMetric("bazaar_certificate_left_seconds", 7 * 86_400),
   fileSystemProblem: undefined,
   access: { kind: "shop", hideSalesFigures: true },
   retiredItems: [{ name: "Draft", hidden: true }],
@@ -66,20 +66,20 @@ const healthy: DoctorFacts = {
 
 test("a healthy market passes all applicable checks of the doctor command", () => {
   const passed = ["processes", "access", "tls", "disks", "limits", "archive", "sales", "webhooks"];
-  assert.deepEqual(diagnose(healthy), { findings: [], unchecked: [], passed });
+  assert.deepEqual(diagnose(healthyFacts), { findings: [], unchecked: [], passed });
 });
 
 test("doctor reports a warning about a sale's settings as a notice, the lowest severity", () => {
   const warning = { title: "The sale has hidden items", meaning: "Nobody sees them.", advice: "Show them." };
-  assert.partialDeepStrictEqual(diagnose({ ...healthy, saleWarnings: [warning] }).findings, [
+  assert.partialDeepStrictEqual(diagnose({ ...healthyFacts, saleWarnings: [warning] }).findings, [
     { ...warning, topic: "sales", severity: "notice" },
   ]);
 });
 
 test("doctor's report is unchanged if it cannot read the access settings or the retired items", () => {
   assert.deepEqual(
-    diagnose({ ...healthy, access: "no answer", retiredItems: "no answer" }),
-    diagnose(healthy),
+    diagnose({ ...healthyFacts, access: "no answer", retiredItems: "no answer" }),
+    diagnose(healthyFacts),
   );
 });
 
@@ -87,9 +87,9 @@ test("doctor reports each kind of fault exactly once, with the expected severity
   const cases: readonly (readonly [Partial<DoctorFacts>, ...string[]])[] = [
     [{ access: { kind: "shop" } }, "notice access: Strangers can see your sales figures"],
     [{ retiredItems: [{ name: "Draft" }] }, "notice access: Strangers can see retired items"],
-    [frontendWith({ access: "open" }), "warning access: The market is open"],
+    [factsWithFrontend({ access: "open" }), "warning access: The market is open"],
     [
-      frontendWith({ access: "open", warnings: ["The market is open, and so on. Close it."] }),
+      factsWithFrontend({ access: "open", warnings: ["The market is open, and so on. Close it."] }),
       "warning access: The market is open, and so on",
     ],
     [
@@ -97,23 +97,23 @@ test("doctor reports each kind of fault exactly once, with the expected severity
       "warning access: No key has the scope checkout",
     ],
     [
-      frontendWith({ isUnencrypted: true, host: "b" }),
+      factsWithFrontend({ isUnencrypted: true, host: "b" }),
       "warning tls: Other machines reach the host b without TLS",
     ],
     [
-      frontendWith({ certificateProblem: "No key." }),
+      factsWithFrontend({ certificateProblem: "No key." }),
       "warning tls: The certificate of this host was not renewed",
     ],
     [
-      measured("bazaar_certificate_left_seconds", 90_000),
+      factsWithMetric("bazaar_certificate_left_seconds", 90_000),
       "warning tls: The certificate of this host expires within 2 days",
     ],
     [
-      measured("bazaar_certificate_left_seconds", -1),
+      factsWithMetric("bazaar_certificate_left_seconds", -1),
       "critical tls: The certificate of this host has expired",
     ],
     [
-      frontendWith({}, { clockOffsets: [{ host: "b", seconds: 9 }] }),
+      factsWithFrontend({}, { clockOffsets: [{ host: "b", seconds: 9 }] }),
       "warning clocks: The clocks of the hosts differ",
     ],
     [
@@ -121,47 +121,65 @@ test("doctor reports each kind of fault exactly once, with the expected severity
       "warning disks: The file system of this host's data directory is unsuitable",
     ],
     [
-      frontendWith({}, { disks: [{ ...disk, freeBytes: 2 ** 30 - 1 }] }),
+      factsWithFrontend({}, { disks: [{ ...disk, freeBytes: 2 ** 30 - 1 }] }),
       "warning disks: The disk of this host is running out of space",
     ],
     [
-      frontendWith({}, { disks: [disk, { ...disk, host: "b", fullInSeconds: 86_400 }] }),
+      factsWithFrontend({}, { disks: [disk, { ...disk, host: "b", fullInSeconds: 86_400 }] }),
       "warning disks: The disk of the host b is running out of space",
     ],
-    [archivedAs(undefined), "warning archive: This host writes no archive"],
-    [archivedAs({ lagMs: 5_001 }, [3]), "warning archive: The archive is behind"],
-    [archivedAs({ lagMs: 5_001 }, [1, 2])],
-    [archivedAs({ problem: "ENOSPC" }, [2]), "warning archive: The archive is not written"],
-    [archivedAs({ isRestorable: false }, [3]), "warning archive: The archive cannot be restored yet"],
-    [archivedAs({ isRestorable: undefined as never }), "notice archive: The archive is being examined"],
-    [archivedAs({ isRestorable: false, fullCopyAtMs: 0 }, [1])],
-    [archivedAs({ gaps: [{ fromMs: 0, toMs: 1 }] }), "warning archive: The archive has a gap"],
-    [archivedAs({ acknowledged, gaps: acknowledged.gaps }), "notice archive: The archive has a gap"],
-    [archivedAs({ acknowledged, gaps: [{ fromMs: 0, toMs: 2 }] }), "warning archive: The archive has a gap"],
-    [archivedAs({ acknowledged, damaged: "a" }), "notice archive: The archive has a damaged file"],
-    [archivedAs({ acknowledged, damaged: "b" }), "warning archive: The archive has a damaged file"],
+    [factsWithArchiveStatus(undefined), "warning archive: This host writes no archive"],
+    [factsWithArchiveStatus({ lagMs: 5_001 }, [3]), "warning archive: The archive is behind"],
+    [factsWithArchiveStatus({ lagMs: 5_001 }, [1, 2])],
+    [factsWithArchiveStatus({ problem: "ENOSPC" }, [2]), "warning archive: The archive is not written"],
     [
-      archivedAs({ acknowledged, damaged: "a", isRestorable: false }),
+      factsWithArchiveStatus({ isRestorable: false }, [3]),
+      "warning archive: The archive cannot be restored yet",
+    ],
+    [
+      factsWithArchiveStatus({ isRestorable: undefined as never }),
+      "notice archive: The archive is being examined",
+    ],
+    [factsWithArchiveStatus({ isRestorable: false, fullCopyAtMs: 0 }, [1])],
+    [factsWithArchiveStatus({ gaps: [{ fromMs: 0, toMs: 1 }] }), "warning archive: The archive has a gap"],
+    [
+      factsWithArchiveStatus({ acknowledged: acknowledgedWarnings, gaps: acknowledgedWarnings.gaps }),
+      "notice archive: The archive has a gap",
+    ],
+    [
+      factsWithArchiveStatus({ acknowledged: acknowledgedWarnings, gaps: [{ fromMs: 0, toMs: 2 }] }),
+      "warning archive: The archive has a gap",
+    ],
+    [
+      factsWithArchiveStatus({ acknowledged: acknowledgedWarnings, damaged: "a" }),
+      "notice archive: The archive has a damaged file",
+    ],
+    [
+      factsWithArchiveStatus({ acknowledged: acknowledgedWarnings, damaged: "b" }),
+      "warning archive: The archive has a damaged file",
+    ],
+    [
+      factsWithArchiveStatus({ acknowledged: acknowledgedWarnings, damaged: "a", isRestorable: false }),
       "warning archive: The archive has a damaged file",
       "warning archive: The archive cannot be restored yet",
     ],
-    [writes(990, 10)],
-    [writes(0, 999)],
-    [writes(989, 11), "warning disks: frontend-1 writes the log slowly"],
+    [factsWithLogWrites(990, 10)],
+    [factsWithLogWrites(0, 999)],
+    [factsWithLogWrites(989, 11), "warning disks: frontend-1 writes the log slowly"],
     [
-      { ...writes(989, 11), ...frontendWith({}, { engine: "etcd" }) },
+      { ...factsWithLogWrites(989, 11), ...factsWithFrontend({}, { engine: "etcd" }) },
       "warning engine: frontend-1 writes the log slowly",
     ],
     [
-      frontendWith({ engineProblem: "full" }),
+      factsWithFrontend({ engineProblem: "full" }),
       "warning engine: Requests to the engine that keeps the log fail",
     ],
     [
-      measured("bazaar_connections_max", 896),
+      factsWithMetric("bazaar_connections_max", 896),
       "warning limits: A front-end of this host serves only 896 connections",
     ],
     [
-      measured("bazaar_purchase_counts", 950_001),
+      factsWithMetric("bazaar_purchase_counts", 950_001),
       "warning limits: The table of purchases per customer is almost full",
     ],
     [
@@ -172,12 +190,18 @@ test("doctor reports each kind of fault exactly once, with the expected severity
       { webhooks: [{ id: 4, status: "failed", error: "410" }] },
       "warning webhooks: Nothing is delivered to webhook 4",
     ],
-    [measured("bazaar_webhook_lag_seconds", 601, { webhook: "4" }), "warning webhooks: Webhook 4 is behind"],
-    [frontendWith({ draining: true }), "critical processes: This host is draining"],
-    [{ cluster: clusterOf({ "order-3": { rules: 1 } }) }, "notice processes: An upgrade is not complete"],
+    [
+      factsWithMetric("bazaar_webhook_lag_seconds", 601, { webhook: "4" }),
+      "warning webhooks: Webhook 4 is behind",
+    ],
+    [factsWithFrontend({ draining: true }), "critical processes: This host is draining"],
+    [
+      { cluster: clusterWithArchive({ "order-3": { rules: 1 } }) },
+      "notice processes: An upgrade is not complete",
+    ],
   ];
   for (const [facts, ...expected] of cases) {
-    const { findings } = diagnose({ ...healthy, ...facts });
+    const { findings } = diagnose({ ...healthyFacts, ...facts });
     assert.deepEqual(
       findings.map(({ severity, topic, title }) => `${severity} ${topic}: ${title}`),
       expected,
@@ -187,8 +211,8 @@ test("doctor reports each kind of fault exactly once, with the expected severity
 
 test("with one of three replicas down, doctor warns that another failure stops the market, and gives the restart command", () => {
   const { findings } = diagnose({
-    ...healthy,
-    cluster: clusterOf({ "order-1": { life: "down", up: false } }),
+    ...healthyFacts,
+    cluster: clusterWithArchive({ "order-1": { life: "down", up: false } }),
   });
   assert.deepEqual(
     findings.map(({ title }) => title),
@@ -198,7 +222,12 @@ test("with one of three replicas down, doctor warns that another failure stops t
 });
 
 test("doctor lists a topic as unchecked, rather than passed, if it could not fetch the metrics, API keys or webhooks", () => {
-  const { findings, unchecked, passed } = diagnose({ ...healthy, metrics: [], keys: "No.", webhooks: "No." });
+  const { findings, unchecked, passed } = diagnose({
+    ...healthyFacts,
+    metrics: [],
+    keys: "No.",
+    webhooks: "No.",
+  });
   assert.deepEqual(
     unchecked.map(({ topic }) => topic),
     ["access", "tls", "limits", "webhooks"],
@@ -207,8 +236,8 @@ test("doctor lists a topic as unchecked, rather than passed, if it could not fet
 });
 
 test("doctor lists disks as unchecked while the free space of any host is unknown", () => {
-  for (const facts of [frontendWith({ host: "c" }), frontendWith({}, { silentHosts: ["c"] })])
-    assert.deepEqual(diagnose({ ...healthy, ...facts }).unchecked, [
+  for (const facts of [factsWithFrontend({ host: "c" }), factsWithFrontend({}, { silentHosts: ["c"] })])
+    assert.deepEqual(diagnose({ ...healthyFacts, ...facts }).unchecked, [
       { topic: "disks", reason: "The free space of the host c is unknown." },
     ]);
 });

@@ -3,22 +3,22 @@
  * report the current problems in the cluster status, and also risks that would matter only during a sale. A check with
  * a matching alert in docs/alerts.yml uses that alert's threshold.
  */
-import { type DurationCounts, durationBounds } from "../../lib/duration-histogram.ts";
+import { type DurationCounts, durationBucketBounds } from "../../lib/duration-histogram.ts";
 import { isDiskSpaceLow } from "../../processes/supervisor/data-directory/disk-usage.ts";
 import type { ProcessMetrics, Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { count } from "../../protocol/process-events.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
 import { accessStatus } from "../../ui/model/access-status.ts";
-import { keepsLog, quorumStatusOf } from "../../ui/model/majority.ts";
+import { quorumStatusOf, usesEmbeddedLog } from "../../ui/model/majority.ts";
 import {
   bySeverity,
+  findProblems,
   hostText,
   type Problem,
-  problemsOf,
-  type Topic,
-  topics,
+  type ProblemTopic,
+  problemTopics,
 } from "../../ui/model/problems.ts";
-import { diskText, pendingUpgradeNote } from "../output/status-text.ts";
+import { diskUsageText, pendingUpgradeNote } from "../output/status-text.ts";
 
 export interface DoctorFacts {
   readonly cluster: ClusterStatus;
@@ -48,8 +48,8 @@ export interface DoctorReport {
   /** The findings, sorted with the most important first. */
   readonly findings: readonly (Required<Omit<Problem, "remedy">> & { readonly advice?: string })[];
   /** The topics that `doctor` could not check, because it could not gather the data for them. */
-  readonly unchecked: readonly { readonly topic: Topic; readonly reason: string }[];
-  readonly passed: readonly Topic[];
+  readonly unchecked: readonly { readonly topic: ProblemTopic; readonly reason: string }[];
+  readonly passed: readonly ProblemTopic[];
 }
 
 type Check = (facts: DoctorFacts) => readonly Problem[];
@@ -68,7 +68,7 @@ const thresholds = {
 } as const;
 
 /** Returns all samples of a metric, each with the name of its process and a description of its host for messages. */
-function samplesOf({ cluster, metrics }: DoctorFacts, name: string) {
+function metricSamples({ cluster, metrics }: DoctorFacts, name: string) {
   return metrics.flatMap(({ process, samples }) => {
     const host = hostText(cluster.processes.find((row) => row.name === process) ?? {});
     return samples
@@ -77,14 +77,14 @@ function samplesOf({ cluster, metrics }: DoctorFacts, name: string) {
   });
 }
 
-const gaugesOf = (facts: DoctorFacts, name: string) =>
-  samplesOf(facts, name).flatMap(({ value, ...sample }) =>
+const gaugeSamples = (facts: DoctorFacts, name: string) =>
+  metricSamples(facts, name).flatMap(({ value, ...sample }) =>
     typeof value === "number" ? [{ ...sample, value }] : [],
   );
 
 /**
  * Reports a market that would stop if one more replica failed. A market that has stopped already is reported by
- * `problemsOf`.
+ * `findProblems`.
  */
 const checkRedundancy: Check = ({ cluster }) => {
   if (quorumStatusOf(cluster).spare !== 0) return [];
@@ -93,7 +93,7 @@ const checkRedundancy: Check = ({ cluster }) => {
       "It has one copy of its data, and no failover. docs/standalone.md shows how to add replicas.";
     return [{ severity: "notice", title: "The market is standalone", meaning }];
   }
-  const more = keepsLog(cluster)
+  const more = usesEmbeddedLog(cluster)
     ? "add replicas with `bazaar member add`, up to an odd number"
     : "add more hosts";
   return [
@@ -199,12 +199,12 @@ const checkEncryption: Check = ({ cluster }) =>
     }));
 
 const checkCertificateExpiry: Check = (facts) =>
-  gaugesOf(facts, "bazaar_certificate_left_seconds")
+  gaugeSamples(facts, "bazaar_certificate_left_seconds")
     .filter(({ value }) => value < thresholds.certificateSeconds)
     .map(({ host, value }) => ({
       topic: "tls",
       severity: value <= 0 ? "critical" : "warning",
-      title: `The certificate of ${host} ${value <= 0 ? "has expired" : `expires within ${count(Math.ceil(value / daySeconds), "day")}`}`,
+      title: `The certificate of ${host} ${value <= 0 ? "has expired" : `expires within ${countWithNoun(Math.ceil(value / daySeconds), "day")}`}`,
       meaning: "Clients refuse an expired certificate.",
       remedy: { advice: "Replace the files of --tls-cert and --tls-key. No restart is needed." },
     }));
@@ -242,7 +242,7 @@ const checkDiskSpace: Check = ({ cluster: { disks = [] } }) =>
     topic: "disks",
     severity: "warning",
     title: `The disk of ${hostText(disk)} is running out of space`,
-    meaning: `It has ${diskText(disk)}. A full disk stops orders.`,
+    meaning: `It has ${diskUsageText(disk)}. A full disk stops orders.`,
     remedy: { advice: "Enlarge the disk, or free some space (docs/troubleshooting.md)." },
   }));
 
@@ -259,18 +259,18 @@ const checkFileSystem: Check = ({ fileSystemProblem }) => {
   ];
 };
 
-function isSlow({ counts }: DurationCounts): boolean {
+function hasSlowWrites({ counts }: DurationCounts): boolean {
   const sum = (some: readonly number[]): number => some.reduce((a, b) => a + b, 0);
-  const slow = counts.slice(durationBounds.indexOf(thresholds.writeSeconds) + 1);
+  const slow = counts.slice(durationBucketBounds.indexOf(thresholds.writeSeconds) + 1);
   return sum(counts) >= thresholds.writes && 100 * sum(slow) > sum(counts);
 }
 
 const checkLogWriteLatency: Check = (facts) => {
-  const [topic, what] = keepsLog(facts.cluster)
+  const [topic, what] = usesEmbeddedLog(facts.cluster)
     ? (["disks", "its disk"] as const)
     : (["engine", "the engine's disks and the network to it"] as const);
-  return samplesOf(facts, "bazaar_log_write_duration_seconds")
-    .filter(({ value }) => typeof value !== "number" && isSlow(value))
+  return metricSamples(facts, "bazaar_log_write_duration_seconds")
+    .filter(({ value }) => typeof value !== "number" && hasSlowWrites(value))
     .map(({ process }) => ({
       topic,
       severity: "warning",
@@ -281,7 +281,7 @@ const checkLogWriteLatency: Check = (facts) => {
 };
 
 const checkOpenFilesLimit: Check = (facts) =>
-  gaugesOf(facts, "bazaar_connections_max")
+  gaugeSamples(facts, "bazaar_connections_max")
     .filter(({ value }) => value < thresholds.connections)
     .map(({ host, value }) => ({
       topic: "limits",
@@ -295,7 +295,7 @@ const checkOpenFilesLimit: Check = (facts) =>
     }));
 
 const checkPurchaseCounts: Check = (facts) =>
-  gaugesOf(facts, "bazaar_purchase_counts")
+  gaugeSamples(facts, "bazaar_purchase_counts")
     .filter(({ value }) => value > thresholds.purchaseCounts)
     .map(() => ({
       topic: "limits",
@@ -321,7 +321,7 @@ const checkFailingWebhooks: Check = ({ webhooks }) =>
     }));
 
 const checkLaggingWebhooks: Check = (facts) =>
-  gaugesOf(facts, "bazaar_webhook_lag_seconds")
+  gaugeSamples(facts, "bazaar_webhook_lag_seconds")
     .filter(({ value }) => value > thresholds.webhookLagSeconds)
     .map(({ labels, value }) => ({
       topic: "webhooks",
@@ -332,7 +332,7 @@ const checkLaggingWebhooks: Check = (facts) =>
     }));
 
 const checks: readonly Check[] = [
-  ({ cluster }) => problemsOf(cluster),
+  ({ cluster }) => findProblems(cluster),
   ...[
     checkRedundancy,
     checkRulesVersion,
@@ -357,7 +357,7 @@ const checks: readonly Check[] = [
   ],
 ];
 
-function asFinding({
+function problemToFinding({
   topic = "processes",
   severity,
   title,
@@ -372,7 +372,7 @@ function asFinding({
 }
 
 function uncheckedTopics(facts: DoctorFacts): DoctorReport["unchecked"] {
-  const measured = new Set(samplesOf(facts, "bazaar_connections_max").map(({ process }) => process));
+  const measured = new Set(metricSamples(facts, "bazaar_connections_max").map(({ process }) => process));
   const unmeasuredFrontend = facts.cluster.processes.find(
     ({ role, name }) => role === "frontend" && !measured.has(name),
   );
@@ -396,16 +396,16 @@ function uncheckedTopics(facts: DoctorFacts): DoctorReport["unchecked"] {
   return reasons.flatMap(([topic, reason]) => (typeof reason === "string" ? [{ topic, reason }] : []));
 }
 
-function isTopicApplicable(topic: Topic, cluster: ClusterStatus): boolean {
+function isTopicApplicable(topic: ProblemTopic, cluster: ClusterStatus): boolean {
   if (topic === "clocks") return cluster.processes.some(({ host }) => host !== undefined);
-  return topic !== "engine" || !keepsLog(cluster);
+  return topic !== "engine" || !usesEmbeddedLog(cluster);
 }
 
 /** Runs all checks. Identical findings from several processes are listed once. */
 export function diagnose(facts: DoctorFacts): DoctorReport {
   const found = checks.flatMap((check) => check(facts));
   const distinct = new Map(found.map((one) => [`${one.title} ${one.meaning}`, one]));
-  const findings = [...distinct.values()].sort(bySeverity).map(asFinding);
+  const findings = [...distinct.values()].sort(bySeverity).map(problemToFinding);
   const unchecked = uncheckedTopics(facts);
   const named = new Set([...findings, ...unchecked].map(({ topic }) => topic));
   // If any replica reports an archive problem, such as a failing full copy, "archive" is not listed as passed, even if
@@ -414,6 +414,6 @@ export function diagnose(facts: DoctorFacts): DoctorReport {
   return {
     findings,
     unchecked,
-    passed: topics.filter((topic) => !named.has(topic) && isTopicApplicable(topic, facts.cluster)),
+    passed: problemTopics.filter((topic) => !named.has(topic) && isTopicApplicable(topic, facts.cluster)),
   };
 }

@@ -1,24 +1,33 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterOf } from "../../ui/model/cluster.test-support.ts";
+import { makeClusterStatus } from "../../ui/model/cluster.test-support.ts";
 import { drainBlockers } from "./drain-progress.ts";
 
-const idle = { "frontend-1": { requests: 0 } };
-const alone = { drain: { forMs: 0, hasSuccessor: false } };
+const idleFrontend = { "frontend-1": { requests: 0 } };
+const withoutSuccessor = { drain: { forMs: 0, hasSuccessor: false } };
 const withSuccessor = { drain: { forMs: 0, hasSuccessor: true } };
 
 test("a host is drained once its front-ends have no requests in progress and, if possible, another host has become the leader", () => {
   for (const [cluster, pending] of [
-    [clusterOf(idle, alone), []],
-    [clusterOf(idle, { ...alone, leader: null }), []],
-    [clusterOf(idle, withSuccessor), ["order-3 still leads"]],
-    [clusterOf(idle, { ...withSuccessor, leader: null }), ["no other host leads yet"]],
-    [clusterOf({ ...idle, "order-3": { host: "b" } }, withSuccessor), []],
-    [clusterOf({ "frontend-1": { requests: 2 } }, alone), ["frontend-1 has 2 requests in progress"]],
-    [clusterOf({ "frontend-1": { requests: 2, host: "b" } }, alone), []],
-    [clusterOf({ "frontend-1": { requests: 0, silent: true } }, alone), ["frontend-1 does not respond"]],
-    [clusterOf({ "frontend-1": { up: false, life: "starting" } }, alone), []],
-    [clusterOf({}, alone), ["frontend-1 does not drain: it runs an older version, or --log course"]],
+    [makeClusterStatus(idleFrontend, withoutSuccessor), []],
+    [makeClusterStatus(idleFrontend, { ...withoutSuccessor, leader: null }), []],
+    [makeClusterStatus(idleFrontend, withSuccessor), ["order-3 still leads"]],
+    [makeClusterStatus(idleFrontend, { ...withSuccessor, leader: null }), ["no other host leads yet"]],
+    [makeClusterStatus({ ...idleFrontend, "order-3": { host: "b" } }, withSuccessor), []],
+    [
+      makeClusterStatus({ "frontend-1": { requests: 2 } }, withoutSuccessor),
+      ["frontend-1 has 2 requests in progress"],
+    ],
+    [makeClusterStatus({ "frontend-1": { requests: 2, host: "b" } }, withoutSuccessor), []],
+    [
+      makeClusterStatus({ "frontend-1": { requests: 0, silent: true } }, withoutSuccessor),
+      ["frontend-1 does not respond"],
+    ],
+    [makeClusterStatus({ "frontend-1": { up: false, life: "starting" } }, withoutSuccessor), []],
+    [
+      makeClusterStatus({}, withoutSuccessor),
+      ["frontend-1 does not drain: it runs an older version, or --log course"],
+    ],
   ] as const)
     assert.deepEqual(drainBlockers(cluster), pending);
 });
@@ -26,7 +35,7 @@ test("a host is drained once its front-ends have no requests in progress and, if
 test("a drain waits a few seconds for other hosts to announce that they can lead", () => {
   const rows = { "order-1": { host: "b" }, "frontend-1": { requests: 0 } };
   const pendingAfter = (forMs: number) =>
-    drainBlockers(clusterOf(rows, { drain: { forMs, hasSuccessor: false } }));
+    drainBlockers(makeClusterStatus(rows, { drain: { forMs, hasSuccessor: false } }));
   assert.deepEqual(
     [pendingAfter(4_999), pendingAfter(5_000)],
     [["no other host has announced yet that it can lead"], []],

@@ -3,7 +3,7 @@
  * no I/O.
  */
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { count } from "../../protocol/process-events.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
 
 type Row = ClusterStatus["processes"][number];
 
@@ -13,13 +13,13 @@ type Row = ClusterStatus["processes"][number];
  */
 const successorDiscoveryMs = 5_000;
 
-function pendingRequestsOf({ name, silent, requests }: Row): readonly string[] {
+function requestBlockers({ name, silent, requests }: Row): readonly string[] {
   if (silent) return [`${name} does not respond`];
   if (requests === undefined) return [`${name} does not drain: it runs an older version, or --log course`];
-  return requests === 0 ? [] : [`${name} has ${count(requests, "request")} in progress`];
+  return requests === 0 ? [] : [`${name} has ${countWithNoun(requests, "request")} in progress`];
 }
 
-function pendingLeadership({ leader, processes, drain }: ClusterStatus): readonly string[] {
+function leadershipBlockers({ leader, processes, drain }: ClusterStatus): readonly string[] {
   if (drain?.hasSuccessor !== true) {
     const isEarly =
       (drain?.forMs ?? 0) < successorDiscoveryMs &&
@@ -40,5 +40,5 @@ export function drainBlockers(cluster: ClusterStatus): readonly string[] {
   const own = cluster.processes.filter(
     ({ role, host, up }) => role === "frontend" && host === undefined && up,
   );
-  return [...pendingLeadership(cluster), ...own.flatMap(pendingRequestsOf)];
+  return [...leadershipBlockers(cluster), ...own.flatMap(requestBlockers)];
 }

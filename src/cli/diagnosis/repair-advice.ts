@@ -3,19 +3,23 @@
  * itself.
  */
 import { join, resolve } from "node:path";
-import { shellWord } from "../../lib/shell-word.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { repairRefusal, repairReplicasMin } from "../../processes/supervisor/requests/store-repair.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { type Deployment, rebuildSteps, rescueSteps } from "../../protocol/recovery-advice.ts";
-import { compactedThrough } from "../../storage/backup/lost-database.ts";
-import { keepsLog } from "../../ui/model/majority.ts";
+import {
+  type Deployment,
+  lostDatabaseRecoverySteps,
+  lostLogRecoverySteps,
+} from "../../protocol/recovery-advice.ts";
+import { readLastCompactedIndex } from "../../storage/backup/lost-database.ts";
+import { usesEmbeddedLog } from "../../ui/model/majority.ts";
 import { hasLostLog } from "../../ui/model/problems.ts";
 
-const deploymentOf = (data: string, cluster: ClusterStatus): Deployment => ({
+const describeDeployment = (data: string, cluster: ClusterStatus): Deployment => ({
   data: resolve(data),
   archive: cluster.processes.find(({ host, archive }) => host === undefined && archive)?.archive?.location,
   isStandalone: cluster.standalone,
-  isOnEngine: !keepsLog(cluster),
+  isOnEngine: !usesEmbeddedLog(cluster),
   isRunning: true,
 });
 
@@ -29,7 +33,7 @@ export function lostLogAdvice(data: string, cluster: ClusterStatus): readonly st
     return ["No running replica has data. Restore the archive or a backup (docs/backups.md)."];
   return [
     `Restore the market from ${best.name}, which has the highest position of the running replicas. The newest orders may be missing.`,
-    ...rescueSteps(deploymentOf(data, cluster), { replica: best.name }),
+    ...lostLogRecoverySteps(describeDeployment(data, cluster), { replica: best.name }),
   ];
 }
 
@@ -48,7 +52,7 @@ export async function repairAdvice(
       ...[
         repairRefusal(cluster, name) ?? (i > 0 ? `Wait until ${damaged[i - 1]} has recovered.` : []),
       ].flat(),
-      `    bazaar repair ${name} --data ${shellWord(data)}`,
+      `    bazaar repair ${name} --data ${quoteForShell(data)}`,
     ]);
   }
   const own = replicas.filter(({ host }) => host === undefined);
@@ -61,10 +65,11 @@ export async function repairAdvice(
   const here = own.map(({ name }) => name).filter((name) => damaged.includes(name));
   const [first] = here;
   if (first === undefined) return elsewhere;
-  const bases = await Promise.all(here.map((name) => compactedThrough(join(data, name))));
-  const steps = rebuildSteps({
-    ...deploymentOf(data, cluster),
-    uncompactedLog: keepsLog(cluster) && Math.max(...bases) === 0 ? join(data, first, "log") : undefined,
+  const bases = await Promise.all(here.map((name) => readLastCompactedIndex(join(data, name))));
+  const steps = lostDatabaseRecoverySteps({
+    ...describeDeployment(data, cluster),
+    uncompactedLog:
+      usesEmbeddedLog(cluster) && Math.max(...bases) === 0 ? join(data, first, "log") : undefined,
     readableReplica: own.find(({ name }) => !damaged.includes(name))?.name,
   });
   return [...here.map((name) => `The database of ${name} is damaged.`), ...steps, ...elsewhere];

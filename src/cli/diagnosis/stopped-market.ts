@@ -4,7 +4,7 @@ import { allReplicaFiles } from "../../processes/inspection/replica-files.ts";
 import { containsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { upCommand } from "../../protocol/recovery-advice.ts";
 import { readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
-import { notesIn } from "../../storage/archive/shipping/local-notes.ts";
+import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
 import { lostDatabaseAdvice } from "../startup/database-guard.ts";
 import { wasStandalone } from "../startup/standalone-marker.ts";
@@ -16,7 +16,7 @@ import { wasStandalone } from "../startup/standalone-marker.ts";
 export async function stoppedMarketAdvice(directory: string): Promise<string | undefined> {
   const data = resolve(directory);
   if (!containsCluster(data)) return undefined;
-  const lastStart = await readStartNote(notesIn(data)).catch(() => undefined);
+  const lastStart = await readStartNote(openArchiveNotes(data)).catch(() => undefined);
   const market = { data, archive: lastStart?.location, isStandalone: wasStandalone(data) };
   const lost = await lostDatabaseAdvice(market);
   if (lost !== undefined) return lost;

@@ -10,9 +10,9 @@ import { requireNoShop, unusedSettingsWarning, writeShop } from "./shop-files.ts
 import { collectShopChoices } from "./shop-questions.ts";
 
 const noFlags = { name: undefined, currency: undefined, shipping: undefined };
-const label = { name: 'The "B" Side', currency: "JPY", ships: true };
+const shopChoices = { name: 'The "B" Side', currency: "JPY", ships: true };
 
-function directoryFor(t: TestContext): string {
+function createTempDirectory(t: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-init-"));
   t.after(() => rmSync(directory, { recursive: true }));
   return directory;
@@ -36,8 +36,8 @@ test("without a terminal, init requires --currency, and refuses an invalid curre
 });
 
 test("items added to the market.json that init wrote inherit its itemDefaults, unless they override them", (t) => {
-  const directory = directoryFor(t);
-  writeShop(directory, label);
+  const directory = createTempDirectory(t);
+  writeShop(directory, shopChoices);
   const items = [
     { name: "LP", price: 3_000, quantity: 3 },
     { name: "Download", price: 900, quantity: 9, requiresShipping: false },
@@ -52,7 +52,7 @@ test("items added to the market.json that init wrote inherit its itemDefaults, u
   const { definition } = parsed;
   assert.deepEqual(
     [definition.name, ...definition.items.map(({ terms }) => terms)],
-    [label.name, { requiresShipping: true, coversBundles: true }, { coversBundles: true }],
+    [shopChoices.name, { requiresShipping: true, coversBundles: true }, { coversBundles: true }],
   );
   const writer = new ByteWriter();
   marketDefinition.write(writer, definition);
@@ -62,20 +62,20 @@ test("items added to the market.json that init wrote inherit its itemDefaults, u
 });
 
 test("init overwrites no file, and leaves no partial shop after a failure", (t) => {
-  const directory = directoryFor(t);
+  const directory = createTempDirectory(t);
   mkdirSync(join(directory, "data"));
   assert.throws(() => requireNoShop(directory), /data already exists/);
   writeFileSync(join(directory, "bazaar.json"), "mine");
   assert.throws(() => requireNoShop(directory), /bazaar.json already exists/);
-  assert.throws(() => writeShop(directory, label), /cannot be written/);
+  assert.throws(() => writeShop(directory, shopChoices), /cannot be written/);
   assert.deepEqual(readdirSync(directory).sort(), ["bazaar.json", "data"]);
   assert.equal(readFileSync(join(directory, "bazaar.json"), "utf8"), "mine");
 });
 
 test("the warning about a start without --config appears only for the data directory of a shop that init prepared", (t) => {
-  const directory = directoryFor(t);
+  const directory = createTempDirectory(t);
   assert.equal(unusedSettingsWarning(join(directory, "data")), undefined);
-  writeShop(directory, label);
+  writeShop(directory, shopChoices);
   assert.match(unusedSettingsWarning(join(directory, "data")) ?? "", /--config/);
   assert.equal(unusedSettingsWarning(join(directory, "rehearsal")), undefined);
 });

@@ -6,8 +6,8 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import { systemCode } from "../../lib/failure.ts";
-import { shellWord } from "../../lib/shell-word.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import type { ShopChoices } from "./shop-questions.ts";
 
 export const shopPaths = {
@@ -19,7 +19,7 @@ export const shopPaths = {
 
 export const saleUnitsPerBuyer = 2;
 
-const settings = `{
+const settingsFileText = `{
   // Each key is a flag of "bazaar up". Relative paths start at this file's directory.
   "data": "${shopPaths.data}",
   // The first start creates the market from this file. Do not edit it afterwards.
@@ -33,9 +33,9 @@ const settings = `{
 }
 `;
 
-const gitignore = `# These contain the market's secret and its customers' data.\n/${shopPaths.data}/\n/${shopPaths.archive}/\n`;
+const gitignoreText = `# These contain the market's secret and its customers' data.\n/${shopPaths.data}/\n/${shopPaths.archive}/\n`;
 
-function marketFile({ name, currency, ships }: ShopChoices): string {
+function marketFileText({ name, currency, ships }: ShopChoices): string {
   const itemDefaults = { requiresShipping: ships, coversBundles: true, saleUnitsPerBuyer };
   const market = { name, resource: "items", currency, hideSalesFigures: true, itemDefaults, items: [] };
   return `${JSON.stringify(market, undefined, 2)}\n`;
@@ -49,7 +49,7 @@ export function requireNoShop(directory: string): void {
   throw usageFailure(
     `${path} already exists, and init does not overwrite files.`,
     taken === shopPaths.settings
-      ? `Start that shop with \`bazaar up --config ${shellWord(path)} --office\`, or name another directory.`
+      ? `Start that shop with \`bazaar up --config ${quoteForShell(path)} --office\`, or name another directory.`
       : "Name another directory.",
   );
 }
@@ -61,9 +61,9 @@ export function requireNoShop(directory: string): void {
 export function writeShop(directory: string, choices: ShopChoices): { readonly keptGitignore: boolean } {
   const keptGitignore = existsSync(join(directory, ".gitignore"));
   const files = {
-    [shopPaths.market]: marketFile(choices),
-    [shopPaths.settings]: settings,
-    ...(!keptGitignore && { ".gitignore": gitignore }),
+    [shopPaths.market]: marketFileText(choices),
+    [shopPaths.settings]: settingsFileText,
+    ...(!keptGitignore && { ".gitignore": gitignoreText }),
   };
   const createdFiles: string[] = [];
   try {
@@ -74,7 +74,7 @@ export function writeShop(directory: string, choices: ShopChoices): { readonly k
     }
   } catch (error) {
     // EEXIST means that the file being written existed before. `init` did not create it, and must not delete it.
-    if (systemCode(error) === "EEXIST") createdFiles.pop();
+    if (systemErrorCode(error) === "EEXIST") createdFiles.pop();
     for (const path of createdFiles.map((name) => join(directory, name)).filter(existsSync)) rmSync(path);
     throw usageFailure(
       `The shop's files cannot be written: ${error instanceof Error ? error.message : error}.`,
@@ -91,5 +91,5 @@ export function writeShop(directory: string, choices: ShopChoices): { readonly k
 export function unusedSettingsWarning(data: string): string | undefined {
   const path = join(dirname(data), shopPaths.settings);
   if (basename(data) !== shopPaths.data || !existsSync(path)) return undefined;
-  return `This start ignores the shop's settings, such as its archive. To use them, start with --config ${shellWord(path)}.`;
+  return `This start ignores the shop's settings, such as its archive. To use them, start with --config ${quoteForShell(path)}.`;
 }

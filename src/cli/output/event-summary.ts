@@ -23,30 +23,30 @@ interface BufferedEvent {
  * in case an earlier one is still on its way. The user then sees, for example, a vote before the election's result.
  */
 export class EventSorter {
-  #buffered: BufferedEvent[] = [];
+  #bufferedEvents: BufferedEvent[] = [];
 
   add(event: TimelineEvent, nowMs: number): void {
-    this.#buffered.push({ event, arrivedMs: nowMs });
+    this.#bufferedEvents.push({ event, arrivedMs: nowMs });
   }
 
   /**
    * Removes and returns the events that have been buffered for `sortDelayMs`, and all events with earlier timestamps,
    * sorted by time.
    */
-  take(nowMs: number): readonly TimelineEvent[] {
+  takeReady(nowMs: number): readonly TimelineEvent[] {
     let newest = Number.NEGATIVE_INFINITY;
-    for (const { event, arrivedMs } of this.#buffered) {
+    for (const { event, arrivedMs } of this.#bufferedEvents) {
       if (nowMs - arrivedMs >= sortDelayMs) newest = Math.max(newest, event.at);
     }
-    const taken = this.#buffered.filter(({ event }) => event.at <= newest);
+    const taken = this.#bufferedEvents.filter(({ event }) => event.at <= newest);
     if (taken.length === 0) return [];
-    this.#buffered = this.#buffered.filter(({ event }) => event.at > newest);
+    this.#bufferedEvents = this.#bufferedEvents.filter(({ event }) => event.at > newest);
     return taken.map(({ event }) => event).sort((a, b) => a.at - b.at);
   }
 
   /** Removes and returns all remaining events. Call it when no more will arrive. */
   takeAll(): readonly TimelineEvent[] {
-    return this.take(Number.POSITIVE_INFINITY);
+    return this.takeReady(Number.POSITIVE_INFINITY);
   }
 }
 
@@ -65,7 +65,7 @@ export interface CommitProgress {
 }
 
 /** Reads the commit progress from a cluster status. Without a status, the progress is zero. */
-export function progressOf({ processes = [] }: Partial<ClusterStatus> = {}): CommitProgress {
+export function commitProgressFromStatus({ processes = [] }: Partial<ClusterStatus> = {}): CommitProgress {
   return {
     entry: Math.max(0, ...processes.map(({ commitIndex = 0 }) => commitIndex)),
     orders: Math.max(0, ...processes.map(({ orders = 0 }) => orders)),
@@ -85,41 +85,41 @@ export interface Summary extends TimelineEvent {
  * So an election is not lost among thousands of commits, and an idle system is silent.
  */
 export class EventSummary {
-  #committed: CommitProgress;
+  #reportedProgress: CommitProgress;
   /** The newest commit that was not shown yet. */
-  #commit: EventOf<"entries-committed"> | undefined;
+  #pendingCommit: EventOf<"entries-committed"> | undefined;
   #commitsShownMs = Number.NEGATIVE_INFINITY;
   /** All cache invalidations that were not shown yet. */
-  #invalidations: EventOf<"items-invalidated"> | undefined;
+  #pendingInvalidations: EventOf<"items-invalidated"> | undefined;
   #invalidationsShownMs = Number.NEGATIVE_INFINITY;
   /** Replicas that were last shown without a leader. */
-  readonly #leaderless = new Set<string>();
+  readonly #leaderlessReplicas = new Set<string>();
   readonly #warnings = new WarningDeduplicator();
-  #shownAt = 0;
+  #newestEventAt = 0;
 
   /** `committed` is the last committed entry and the order count at the time when watching begins. */
   constructor(committed: CommitProgress) {
-    this.#committed = committed;
+    this.#reportedProgress = committed;
   }
 
   /**
    * Takes new events, sorted by time, and returns the lines to print now. Call it often, even without events, because a
    * postponed summary may have become due.
    */
-  show(events: readonly TimelineEvent[], nowMs: number): readonly Summary[] {
+  linesToShow(events: readonly TimelineEvent[], nowMs: number): readonly Summary[] {
     const shown: Summary[] = [];
     for (const given of events) {
       const { at, process, event } = given;
-      this.#shownAt = Math.max(this.#shownAt, at);
+      this.#newestEventAt = Math.max(this.#newestEventAt, at);
       switch (event.kind) {
         case "entries-committed":
           // All replicas commit the same entries: only the first report of an entry counts.
-          if (event.to > (this.#commit?.event.to ?? this.#committed.entry))
-            this.#commit = { at, process, event };
+          if (event.to > (this.#pendingCommit?.event.to ?? this.#reportedProgress.entry))
+            this.#pendingCommit = { at, process, event };
           break;
         case "items-invalidated": {
-          const entries = event.entries + (this.#invalidations?.event.entries ?? 0);
-          if (event.holders > 0) this.#invalidations = { at, process, event: { ...event, entries } };
+          const entries = event.entries + (this.#pendingInvalidations?.event.entries ?? 0);
+          if (event.holders > 0) this.#pendingInvalidations = { at, process, event: { ...event, entries } };
           break;
         }
         case "peer-lost":
@@ -128,8 +128,9 @@ export class EventSummary {
           break;
         case "process-killed":
           // The postponed summaries of the process are shown before the kill, not after it.
-          if (this.#invalidations?.process === process) shown.push(...this.#flushInvalidations(nowMs, at));
-          if (this.#commit?.process === process) shown.push(...this.#flushCommits(nowMs, at));
+          if (this.#pendingInvalidations?.process === process)
+            shown.push(...this.#flushInvalidations(nowMs, at));
+          if (this.#pendingCommit?.process === process) shown.push(...this.#flushCommits(nowMs, at));
           shown.push(given);
           break;
         default:
@@ -138,9 +139,9 @@ export class EventSummary {
     }
     // A summary has the time of the newest event, so that the times of the lines never decrease.
     if (nowMs - this.#invalidationsShownMs >= summaryIntervalMs)
-      shown.push(...this.#flushInvalidations(nowMs, this.#shownAt));
+      shown.push(...this.#flushInvalidations(nowMs, this.#newestEventAt));
     if (nowMs - this.#commitsShownMs >= summaryIntervalMs)
-      shown.push(...this.#flushCommits(nowMs, this.#shownAt));
+      shown.push(...this.#flushCommits(nowMs, this.#newestEventAt));
     return shown;
   }
 
@@ -150,21 +151,21 @@ export class EventSummary {
    */
   #shouldShow({ process, event }: TimelineEvent): boolean {
     if (event.kind !== "state-changed") return true;
-    if (event.leader !== null) this.#leaderless.delete(process);
+    if (event.leader !== null) this.#leaderlessReplicas.delete(process);
     else if (event.state === "follower") {
-      if (this.#leaderless.has(process)) return false;
-      this.#leaderless.add(process);
+      if (this.#leaderlessReplicas.has(process)) return false;
+      this.#leaderlessReplicas.add(process);
     }
     return true;
   }
 
   #flushCommits(nowMs: number, at: number): readonly Summary[] {
-    const newest = this.#commit;
+    const newest = this.#pendingCommit;
     if (newest === undefined) return [];
-    this.#commit = undefined;
-    const before = this.#committed;
+    this.#pendingCommit = undefined;
+    const before = this.#reportedProgress;
     const { to, orders } = newest.event;
-    this.#committed = { entry: to, orders: Math.max(orders, before.orders) };
+    this.#reportedProgress = { entry: to, orders: Math.max(orders, before.orders) };
     // These entries contain no new order, so nothing is shown. An idle market commits only its once-a-second clock
     // ticks.
     if (orders <= before.orders) return [];
@@ -174,9 +175,9 @@ export class EventSummary {
   }
 
   #flushInvalidations(nowMs: number, at: number): readonly Summary[] {
-    const due = this.#invalidations;
+    const due = this.#pendingInvalidations;
     if (due === undefined) return [];
-    this.#invalidations = undefined;
+    this.#pendingInvalidations = undefined;
     this.#invalidationsShownMs = nowMs;
     return [{ ...due, at }];
   }

@@ -1,24 +1,26 @@
 /** Formats events for `watch` and the console. */
 import { present } from "../../lib/assert.ts";
 import type { EventKind } from "../../lib/event.ts";
-import { count, entryRange } from "../../protocol/process-events.ts";
+import { countWithNoun, formatEntryRange } from "../../protocol/process-events.ts";
 import { describeEvent, type TimelineEvent } from "../../protocol/timeline.ts";
 import type { Summary } from "./event-summary.ts";
 
 type Event = TimelineEvent["event"];
 
-const descriptionOf = (event: Event): EventKind<object> => present(describeEvent(event), event.kind);
+const requireEventDescription = (event: Event): EventKind<object> =>
+  present(describeEvent(event), event.kind);
 
 /** Returns an event's topic, or `undefined` for an unknown event from a newer version of Bazaar. */
-export const topicOf = (event: { readonly kind: string }): string | undefined => describeEvent(event)?.topic;
+export const eventTopic = (event: { readonly kind: string }): string | undefined =>
+  describeEvent(event)?.topic;
 
 /** An event as text, without its process and time. */
-const eventText = (event: Event): string => descriptionOf(event).text(event);
+const eventText = (event: Event): string => requireEventDescription(event).text(event);
 
 /** Returns the process name and the message to print for an event, or for several combined events. */
-function lineOf({ process, event, orders, by = [] }: Summary): readonly [string, string] {
+function processAndText({ process, event, orders, by = [] }: Summary): readonly [string, string] {
   if (event.kind === "entries-committed" && orders !== undefined)
-    return [process, `committed ${count(orders, "order")} in ${entryRange(event)}`];
+    return [process, `committed ${countWithNoun(orders, "order")} in ${formatEntryRange(event)}`];
   if (event.kind === "peer-lost" && by.length > 1)
     return [event.peer, `is unreachable: ${by.join(", ")} lost the connection to it`];
   if (event.kind === "peer-connected" && by.length > 1)
@@ -31,8 +33,8 @@ function lineOf({ process, event, orders, by = [] }: Summary): readonly [string,
  */
 export function eventParts(summary: Summary) {
   const { at, event } = summary;
-  const { topic, tone } = descriptionOf(event);
-  const [process, text] = lineOf(summary);
+  const { topic, tone } = requireEventDescription(event);
+  const [process, text] = processAndText(summary);
   return { at, process, kind: event.kind, topic, tone: tone(event), text };
 }
 

@@ -19,7 +19,7 @@ const apiPathByTable: ReadonlyMap<string, string> = new Map([
   ["movements", "changes"],
 ]);
 
-export function isTable(name: string): boolean {
+export function isExportableTable(name: string): boolean {
   return apiPathByTable.has(name);
 }
 

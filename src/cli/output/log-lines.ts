@@ -10,34 +10,40 @@ import { orderName } from "../../processes/supervisor/data-directory/data-direct
 
 const commandWidth = 46;
 
-function line(entry: string, term: string, position: string, command: string, outcome: string): string {
+function formatLogRow(
+  entry: string,
+  term: string,
+  position: string,
+  command: string,
+  outcome: string,
+): string {
   const numbers = `${entry.padStart(8)}  ${term.padStart(5)}  ${position.padStart(9)}`;
   return `${numbers}  ${command.padEnd(commandWidth)}  ${outcome}`.trimEnd();
 }
 
-export const logHeader = `${line("ENTRY", "TERM", "POSITION", "COMMAND", "OUTCOME")}\n`;
+export const logHeader = `${formatLogRow("ENTRY", "TERM", "POSITION", "COMMAND", "OUTCOME")}\n`;
 
 /** Formats a log entry as one line per command. The entry's index and term are on the first line only. */
-export function entryLines({ index, term, committed, members, batch, replies }: ReplayedEntry): string {
+export function formatEntryLines({ index, term, committed, members, batch, replies }: ReplayedEntry): string {
   const unknown = committed ? "" : "not known to be committed";
   if (members !== undefined) {
     const names = members.map(({ id, role }) => `${orderName(id)}${role === "learner" ? " (learner)" : ""}`);
-    return `${line(String(index), String(term), "", `the members are ${names.join(", ")}`, unknown)}\n`;
+    return `${formatLogRow(String(index), String(term), "", `the members are ${names.join(", ")}`, unknown)}\n`;
   }
   if (batch === null)
-    return `${line(String(index), String(term), "", "start of a new leader's term", unknown)}\n`;
+    return `${formatLogRow(String(index), String(term), "", "start of a new leader's term", unknown)}\n`;
   const lines = batch.commands.map((command, i) => {
     const reply = replies?.[i];
     const position = reply === undefined ? "" : String(reply.position);
     const outcome = reply === undefined ? unknown : replyText(reply);
     const [shownIndex, shownTerm] = i === 0 ? [String(index), String(term)] : ["", ""];
-    return `${line(shownIndex, shownTerm, position, commandText(command), outcome)}\n`;
+    return `${formatLogRow(shownIndex, shownTerm, position, commandText(command), outcome)}\n`;
   });
   return lines.join("");
 }
 
 /** The whole entry as JSON, on one line. */
-export function entryJson({ index, term, committed, members, batch, replies }: ReplayedEntry): string {
+export function formatEntryJson({ index, term, committed, members, batch, replies }: ReplayedEntry): string {
   const commands = batch?.commands.map((command, i) => ({ command, outcome: replies?.[i] ?? null })) ?? [];
   const readable = (name: string, value: unknown): unknown =>
     (name === "key" || name === "body") && Array.isArray(value)

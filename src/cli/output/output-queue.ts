@@ -6,7 +6,7 @@
 import { write } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 
 /**
  * The maximum number of queued bytes, by kind of line. Access log lines (`request`) have the lower limit, so that room
@@ -38,12 +38,12 @@ function lineCount(bytes: Buffer): number {
 
 export class OutputQueue {
   readonly #target: OutputTarget;
-  #queued: Buffer[] = [];
+  #queuedChunks: Buffer[] = [];
   /** The bytes in the queue, including those that are being written. */
   #queuedBytes = 0;
-  #writing: Promise<void> | undefined;
-  #dropped = 0;
-  #reported = 0;
+  #writeInProgress: Promise<void> | undefined;
+  #droppedLines = 0;
+  #reportedDroppedLines = 0;
   /** Whether a failed write left an unfinished line in the output. The next write then starts with a newline. */
   #hasPartialLine = false;
 
@@ -53,7 +53,7 @@ export class OutputQueue {
 
   /** The total number of lines dropped so far. */
   get dropped(): number {
-    return this.#dropped;
+    return this.#droppedLines;
   }
 
   /**
@@ -62,33 +62,33 @@ export class OutputQueue {
    */
   add(kind: keyof typeof queuedBytesMax, lines: string, droppedBefore = 0): void {
     const bytes = Buffer.from(lines);
-    this.#dropped += droppedBefore;
-    if (this.#queuedBytes + bytes.length > queuedBytesMax[kind]) this.#dropped += lineCount(bytes);
+    this.#droppedLines += droppedBefore;
+    if (this.#queuedBytes + bytes.length > queuedBytesMax[kind]) this.#droppedLines += lineCount(bytes);
     else {
-      this.#queued.push(bytes);
+      this.#queuedChunks.push(bytes);
       this.#queuedBytes += bytes.length;
-      this.#writing ??= this.#writeAll();
+      this.#writeInProgress ??= this.#writeAll();
     }
   }
 
   /** Resolves when the queue is empty and no write is in progress. */
-  async written(): Promise<void> {
-    await this.#writing;
+  async whenFlushed(): Promise<void> {
+    await this.#writeInProgress;
   }
 
   async #writeAll(): Promise<void> {
-    while (this.#queued.length > 0) {
-      const bytes = Buffer.concat(this.#queued);
-      this.#queued = [];
+    while (this.#queuedChunks.length > 0) {
+      const bytes = Buffer.concat(this.#queuedChunks);
+      this.#queuedChunks = [];
       const lost = await this.#write(bytes);
       this.#queuedBytes -= bytes.length;
-      this.#dropped += lost;
-      const dropped = this.#dropped;
-      if (lost > 0 || dropped === this.#reported) continue;
-      const gap = Buffer.from(this.#target.formatDroppedNotice(dropped - this.#reported));
-      if ((await this.#write(gap)) === 0) this.#reported = dropped;
+      this.#droppedLines += lost;
+      const dropped = this.#droppedLines;
+      if (lost > 0 || dropped === this.#reportedDroppedLines) continue;
+      const gap = Buffer.from(this.#target.formatDroppedNotice(dropped - this.#reportedDroppedLines));
+      if ((await this.#write(gap)) === 0) this.#reportedDroppedLines = dropped;
     }
-    this.#writing = undefined;
+    this.#writeInProgress = undefined;
   }
 
   /** Writes `lines`, retrying while the pipe is full. Returns the number of lines that could not be written. */
@@ -101,7 +101,7 @@ export class OutputQueue {
         rest = rest.subarray(await this.#target.write(rest));
         pauseMs = retryMs.first;
       } catch (error) {
-        if (systemCode(error) !== "EAGAIN") {
+        if (systemErrorCode(error) !== "EAGAIN") {
           this.#hasPartialLine ||= rest.length < lines.length && lines.at(-rest.length - 1) !== newline;
           this.#target.failed(error);
           return lineCount(rest);

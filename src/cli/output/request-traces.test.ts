@@ -4,22 +4,26 @@ import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { RequestTraces } from "./request-traces.ts";
 import { stepLines, traceLines } from "./trace-text.ts";
 
-type Reported = readonly [at: number, process: string, event: TimelineEvent["event"]];
+type ReportedEvent = readonly [at: number, process: string, event: TimelineEvent["event"]];
 
-function tracesOf(...reported: readonly Reported[]): RequestTraces {
+function collectTraces(...reported: readonly ReportedEvent[]): RequestTraces {
   const traces = new RequestTraces();
   for (const [at, process, event] of reported) traces.add({ at, process, event }, 0);
   return traces;
 }
 
 const request = "frontend-1#1";
-const one = (name: string) => ({ first: [{ name, quantity: 2 }], more: 0 });
-const received: Reported = [0, "frontend-1", { kind: "request-received", request }];
-const sent: Reported = [1, "frontend-1", { kind: "command-sent", request, to: "order-3", isRepeated: false }];
-const answer = { kind: "request-answered", request, route: "POST /orders", status: 200 } as const;
+const singleItemList = (name: string) => ({ first: [{ name, quantity: 2 }], more: 0 });
+const receivedStep: ReportedEvent = [0, "frontend-1", { kind: "request-received", request }];
+const sentStep: ReportedEvent = [
+  1,
+  "frontend-1",
+  { kind: "command-sent", request, to: "order-3", isRepeated: false },
+];
+const answeredEvent = { kind: "request-answered", request, route: "POST /orders", status: 200 } as const;
 
 test("a request's trace lists its steps in time order, the cache invalidations that it caused, and the likely reason for a delay", () => {
-  const traces = tracesOf(
+  const traces = collectTraces(
     [
       300,
       "order-3",
@@ -27,22 +31,22 @@ test("a request's trace lists its steps in time order, the cache invalidations t
         kind: "entry-appended",
         request,
         action: "buy",
-        lines: one("fox"),
+        lines: singleItemList("fox"),
         entry: 7,
         position: 9,
         commands: 3,
       },
     ],
-    received,
-    sent,
+    receivedStep,
+    sentStep,
     [2, "order-2", { kind: "process-paused" }],
-    [299, "frontend-2", { kind: "cache-invalidated", position: 6, replies: one("lego") }],
-    [301, "frontend-2", { kind: "cache-invalidated", position: 9, replies: one("fox") }],
-    [302, "frontend-1", answer],
+    [299, "frontend-2", { kind: "cache-invalidated", position: 6, replies: singleItemList("lego") }],
+    [301, "frontend-2", { kind: "cache-invalidated", position: 9, replies: singleItemList("fox") }],
+    [302, "frontend-1", answeredEvent],
     [303, "order-3", { kind: "entry-stored", request, entry: 7, follower: "order-1" }],
   );
   assert.deepEqual(
-    traces.take(1_000).flatMap((trace) => stepLines(trace, false)),
+    traces.takeFinished(1_000).flatMap((trace) => stepLines(trace, false)),
     [
       "      1.0 ms  frontend-1  sends the request to the leader, order-3",
       '    300.0 ms  order-3     appends entry 7 to the log: buy 2 of "fox", with 2 other commands',
@@ -56,29 +60,29 @@ test("a request's trace lists its steps in time order, the cache invalidations t
 
 test("traces are printed in the order of the answers, even if an earlier write's trace still waits for late replica acknowledgements", () => {
   const read = "frontend-1#2";
-  const traces = tracesOf(
-    received,
-    sent,
-    [2, "frontend-1", answer],
+  const traces = collectTraces(
+    receivedStep,
+    sentStep,
+    [2, "frontend-1", answeredEvent],
     [3, "frontend-1", { kind: "request-received", request: read }],
-    [4, "frontend-1", { ...answer, request: read }],
+    [4, "frontend-1", { ...answeredEvent, request: read }],
   );
-  assert.deepEqual(traces.take(50), []);
+  assert.deepEqual(traces.takeFinished(50), []);
   assert.deepEqual(
-    traces.take(100).map((trace) => trace.request),
+    traces.takeFinished(100).map((trace) => trace.request),
     [request, read],
   );
 });
 
 test("an unanswered request's trace is printed when its front-end exits, and a trace without a request-received step is dropped", () => {
-  const traces = tracesOf(
-    received,
-    sent,
-    [2, "frontend-2", { ...answer, request: "frontend-2#5" }],
+  const traces = collectTraces(
+    receivedStep,
+    sentStep,
+    [2, "frontend-2", { ...answeredEvent, request: "frontend-2#5" }],
     [3, "frontend-1", { kind: "process-exited", code: 1, signal: null, wanted: false, restartInMs: 0 }],
   );
   assert.deepEqual(
-    traces.take(0).map((trace) => traceLines(trace, false)[0]?.slice(14)),
+    traces.takeFinished(0).map((trace) => traceLines(trace, false)[0]?.slice(14)),
     ["a request whose answer was not seen  (frontend-1#1)"],
   );
 });

@@ -25,7 +25,7 @@ export interface RequestTrace {
 type Event = TimelineEvent["event"];
 type EventOfKind<Kind> = TimelineEvent & { readonly event: Extract<Event, { readonly kind: Kind }> };
 
-export function ofKind<Kind extends Event["kind"]>(
+export function eventsOfKind<Kind extends Event["kind"]>(
   events: readonly TimelineEvent[],
   ...kinds: readonly Kind[]
 ): readonly EventOfKind<Kind>[] {
@@ -37,34 +37,35 @@ export const isTraceStep = ({ event }: TimelineEvent): boolean =>
   isRequestEvent(event) && ("request" in event || "position" in event);
 
 export class RequestTraces {
-  readonly #open = new Map<string, { readonly steps: TimelineEvent[]; dueMs: number }>();
+  readonly #openTraces = new Map<string, { readonly steps: TimelineEvent[]; dueMs: number }>();
   /** The most recent events that do not belong to a request. */
-  #recent: TimelineEvent[] = [];
+  #recentEvents: TimelineEvent[] = [];
 
   /** Records an event of any kind. Events from different processes may arrive in any order. */
   add(given: TimelineEvent, nowMs: number): void {
     const { process, event } = given;
     if (isRequestEvent(event) && "request" in event) {
-      const open = this.#open.get(event.request) ?? { steps: [], dueMs: nowMs + unansweredTimeoutMs };
-      this.#open.set(event.request, open);
+      const open = this.#openTraces.get(event.request) ?? { steps: [], dueMs: nowMs + unansweredTimeoutMs };
+      this.#openTraces.set(event.request, open);
       open.steps.push(given);
       if (event.kind === "request-answered")
-        open.dueMs = nowMs + (ofKind(open.steps, "command-sent").length > 0 ? lateStepsWaitMs : 0);
+        open.dueMs = nowMs + (eventsOfKind(open.steps, "command-sent").length > 0 ? lateStepsWaitMs : 0);
       return;
     }
-    if (this.#recent.push(given) > 2 * recentEventsMax) this.#recent = this.#recent.slice(-recentEventsMax);
+    if (this.#recentEvents.push(given) > 2 * recentEventsMax)
+      this.#recentEvents = this.#recentEvents.slice(-recentEventsMax);
     if (event.kind !== "process-exited") return;
-    for (const [request, open] of this.#open) if (request.startsWith(`${process}#`)) open.dueMs = nowMs;
+    for (const [request, open] of this.#openTraces) if (request.startsWith(`${process}#`)) open.dueMs = nowMs;
   }
 
   /**
    * Removes and returns the finished traces, in the order in which their requests were answered. A trace without its
    * `request-received` step is dropped.
    */
-  take(nowMs: number): readonly RequestTrace[] {
+  takeFinished(nowMs: number): readonly RequestTrace[] {
     const answeredAt = (steps: readonly TimelineEvent[]): number =>
-      ofKind(steps, "request-answered")[0]?.at ?? 0;
-    const ended = [...this.#open].filter(([, { dueMs }]) => dueMs <= nowMs + lateStepsWaitMs);
+      eventsOfKind(steps, "request-answered")[0]?.at ?? 0;
+    const ended = [...this.#openTraces].filter(([, { dueMs }]) => dueMs <= nowMs + lateStepsWaitMs);
     const traces: RequestTrace[] = [];
     for (const [request, { steps, dueMs }] of ended.sort(
       ([, a], [, b]) => answeredAt(a.steps) - answeredAt(b.steps),
@@ -72,21 +73,21 @@ export class RequestTraces {
       // Stop at the first trace that is not due yet. Traces must stay in the order of their answers, so that a read is
       // not shown before a purchase whose effect it saw.
       if (dueMs > nowMs) break;
-      this.#open.delete(request);
-      const [received] = ofKind(steps, "request-received");
-      if (received !== undefined) traces.push({ request, ...this.#assemble(received, steps) });
+      this.#openTraces.delete(request);
+      const [received] = eventsOfKind(steps, "request-received");
+      if (received !== undefined) traces.push({ request, ...this.#assembleTrace(received, steps) });
     }
     return traces;
   }
 
-  #assemble(received: TimelineEvent, steps: readonly TimelineEvent[]): Omit<RequestTrace, "request"> {
-    const positions = ofKind(steps, "entry-appended").map(({ event }) => event.position);
-    const since = this.#recent.filter(({ at }) => at >= received.at);
-    const cacheEvents = ofKind(since, "cache-invalidated", "cache-refilled").filter(({ event }) =>
+  #assembleTrace(received: TimelineEvent, steps: readonly TimelineEvent[]): Omit<RequestTrace, "request"> {
+    const positions = eventsOfKind(steps, "entry-appended").map(({ event }) => event.position);
+    const since = this.#recentEvents.filter(({ at }) => at >= received.at);
+    const cacheEvents = eventsOfKind(since, "cache-invalidated", "cache-refilled").filter(({ event }) =>
       positions.includes(event.position),
     );
     const later = [...steps.filter((step) => step !== received), ...cacheEvents].sort((a, b) => a.at - b.at);
-    const until = ofKind(steps, "request-answered")[0]?.at ?? Number.POSITIVE_INFINITY;
+    const until = eventsOfKind(steps, "request-answered")[0]?.at ?? Number.POSITIVE_INFINITY;
     return {
       steps: [received, ...later],
       events: since.filter(({ at, event }) => at <= until && !isRequestEvent(event)),

@@ -9,24 +9,24 @@ type Row = ClusterStatus["processes"][number];
 
 const mebibyte = 1024 * 1024;
 
-function row(role: Row["role"], id: number, given: Partial<Row>): Row {
+function processRow(role: Row["role"], id: number, given: Partial<Row>): Row {
   const place = { pid: 100 + id, address: "127.0.0.1", port: 20_000 + id, rssBytes: 50 * mebibyte };
   return { name: `${role}-${id}`, role, id, ...place, up: true, life: "ready", restarts: 0, ...given };
 }
 
-const cache = { entries: 64, hits: 998, misses: 2, evictions: 1, bypasses: 5, lapses: 0 };
+const cacheStats = { entries: 64, hits: 998, misses: 2, evictions: 1, bypasses: 5, lapses: 0 };
 
-function text(...processes: Row[]): string {
+function statusTextWith(...processes: Row[]): string {
   const market = { market: "stocks", resource: "stocks", engine: "embedded" };
   return statusText({ ...market, leader: "order-1", term: 7, processes });
 }
 
 test("status shows each process with its role, the positions of catalogs, and the hit rates of caches", () => {
-  const lines = text(
-    row("order", 1, { state: "leader", position: 40, orders: 12, stateHash: "0123456789abcdef" }),
-    row("catalog", 2, { position: 39 }),
-    row("frontend", 3, { cache }),
-    row("frontend", 4, { cache: { ...cache, hits: 0, misses: 0 }, life: "paused", up: false }),
+  const lines = statusTextWith(
+    processRow("order", 1, { state: "leader", position: 40, orders: 12, stateHash: "0123456789abcdef" }),
+    processRow("catalog", 2, { position: 39 }),
+    processRow("frontend", 3, { cache: cacheStats }),
+    processRow("frontend", 4, { cache: { ...cacheStats, hits: 0, misses: 0 }, life: "paused", up: false }),
   ).split("\n");
   assert.equal(lines[0], "market stocks, order-1 leads in term 7");
   const cells = lines.slice(3, 7).map((line) => line.split(/ {2,}/));
@@ -55,35 +55,38 @@ test("status shows each host's disk, and advises when one is nearly full or fill
 
 test("status shows the market's access mode, and prints a warning once even if several front-ends report it", () => {
   const open = { access: "open", warnings: ["Anybody can order."] };
-  const below = (...rows: Row[]): string | undefined => text(...rows).split("\n\n")[2];
-  const first = row("frontend", 1, open);
+  const below = (...rows: Row[]): string | undefined => statusTextWith(...rows).split("\n\n")[2];
+  const first = processRow("frontend", 1, open);
   assert.equal(
-    below(first, row("frontend", 11, { ...open, host: "b" })),
+    below(first, processRow("frontend", 11, { ...open, host: "b" })),
     "access: open\nAnybody can order.\n",
   );
-  const closed = row("frontend", 2, { access: "shop" });
+  const closed = processRow("frontend", 2, { access: "shop" });
   assert.equal(below({ ...first, life: "paused", up: false }, closed), "access: shop\n");
   assert.match(below(first, closed) ?? "", /^access: open or shop, depending on the front-end$/m);
 });
 
 test("status lists the processes that must be upgraded before the market adopts the new rules version", () => {
   const knownRules = latestRules;
-  const leader = row("order", 1, { state: "leader", rules: 1, knownRules });
-  const known = [leader, row("catalog", 2, { knownRules })];
+  const leader = processRow("order", 1, { state: "leader", rules: 1, knownRules });
+  const known = [leader, processRow("catalog", 2, { knownRules })];
   const told = /the market still uses rules 1; it adopts rules \d+ (.*)\n$/;
-  const waiting = text(
+  const waiting = statusTextWith(
     ...known,
-    row("order", 3, { state: "follower" }),
-    row("order", 4, { life: "down", up: false }),
-    row("frontend", 5, {}),
-    row("frontend", 6, { life: "down", up: false }),
+    processRow("order", 3, { state: "follower" }),
+    processRow("order", 4, { life: "down", up: false }),
+    processRow("frontend", 5, {}),
+    processRow("frontend", 6, { life: "down", up: false }),
   );
   assert.equal(
     told.exec(waiting)?.[1],
     "when these processes run this version too: order-3, order-4, frontend-5",
   );
-  assert.equal(told.exec(text(...known))?.[1], "in a moment");
-  assert.doesNotMatch(text({ ...leader, rules: latestRules }, row("frontend", 5, {})), /rules/);
+  assert.equal(told.exec(statusTextWith(...known))?.[1], "in a moment");
+  assert.doesNotMatch(
+    statusTextWith({ ...leader, rules: latestRules }, processRow("frontend", 5, {})),
+    /rules/,
+  );
 });
 
 test("status lists cut and slowed network links below the process table, and a two-way cut takes one line", () => {
@@ -108,9 +111,9 @@ test("status lists cut and slowed network links below the process table, and a t
 });
 
 test("status reports a replica's hung disk, and says whether orders wait or the other replicas continue", () => {
-  const said = text(
-    row("order", 1, { state: "leader", diskHangsMs: 12_900 }),
-    row("order", 2, { state: "follower", diskHangsMs: 1_000 }),
+  const said = statusTextWith(
+    processRow("order", 1, { state: "leader", diskHangsMs: 12_900 }),
+    processRow("order", 2, { state: "follower", diskHangsMs: 1_000 }),
   );
   assert.match(said, /\norder-1: the disk has completed no write for 12 s; no other replica can lead/);
   assert.match(
@@ -120,9 +123,9 @@ test("status reports a replica's hung disk, and says whether orders wait or the 
 });
 
 test("status lists recovering replicas and full disks below the process table", () => {
-  const said = text(
-    row("order", 1, { state: "leader", diskFull: true }),
-    row("order", 2, { state: "recovering", recovering: "waits for order-3 to answer" }),
+  const said = statusTextWith(
+    processRow("order", 1, { state: "leader", diskFull: true }),
+    processRow("order", 2, { state: "recovering", recovering: "waits for order-3 to answer" }),
   );
   assert.match(said, /\n\norder-1: the disk is full; it accepts no new entries/);
   assert.match(said, /\norder-2 is recovering: waits for order-3 to answer\n$/);

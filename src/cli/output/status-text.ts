@@ -4,17 +4,17 @@ import { latestRules } from "../../app/schema.ts";
 import { type LinkRules, noLinkRules } from "../../lib/net/link-faults.ts";
 import { isDiskSpaceLow } from "../../processes/supervisor/data-directory/disk-usage.ts";
 import type { ClusterStatus, DiskUsage } from "../../protocol/process.ts";
-import { count } from "../../protocol/process-events.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
 import { accessStatus } from "../../ui/model/access-status.ts";
 import { archiveStatus } from "../../ui/model/archive-status.ts";
 import {
-  clockText,
+  clockOffsetText,
   distinctCuts,
   drainingHosts,
   engineProblems,
-  failedRenewals,
-  pausedIn,
-  stalledRecovery,
+  failedCertificateRenewals,
+  pausedFeatureNotes,
+  stalledRecoveryAdvice,
 } from "../../ui/model/problems.ts";
 
 const hashDigitsShown = 8;
@@ -22,7 +22,7 @@ const bytesPerMebibyte = 1024 * 1024;
 
 type ProcessRow = ClusterStatus["processes"][number];
 
-function stateOf(row: ProcessRow, leader: string | null): string {
+function processStateText(row: ProcessRow, leader: string | null): string {
   if (row.life !== "ready") return row.life;
   if (row.draining) return "draining";
   if (row.name === leader) return "leader *";
@@ -32,7 +32,7 @@ function stateOf(row: ProcessRow, leader: string | null): string {
 }
 
 /** Formats the percentage of a front-end's cacheable reads that its cache answered, such as "99% hits". */
-function hitRate({ cache }: ProcessRow): string | undefined {
+function cacheHitRateText({ cache }: ProcessRow): string | undefined {
   const lookups = (cache?.hits ?? 0) + (cache?.misses ?? 0);
   if (cache === undefined || lookups === 0) return undefined;
   return `${Math.floor((cache.hits * 100) / lookups)}% hits`;
@@ -49,13 +49,13 @@ const nameColumn: Column = ["NAME", "padEnd", ({ name }) => name];
 const hostColumn: Column = ["HOST", "padEnd", ({ host }) => host ?? "(this one)"];
 const columns: readonly Column[] = [
   ["ROLE", "padEnd", ({ role }) => role],
-  ["STATE", "padEnd", stateOf],
+  ["STATE", "padEnd", processStateText],
   ["PID", "padStart", ({ pid }) => pid ?? undefined],
   ["PORT", "padStart", ({ port }) => port],
   ["POSITION", "padStart", ({ position }) => position],
   ["HASH", "padEnd", ({ stateHash }) => stateHash?.slice(0, hashDigitsShown)],
   ["ORDERS", "padStart", ({ orders }) => orders],
-  ["CACHE", "padStart", hitRate],
+  ["CACHE", "padStart", cacheHitRateText],
   ["MEMORY", "padStart", ({ rssBytes }) => rssBytes && `${Math.round(rssBytes / bytesPerMebibyte)} MiB`],
   ["RESTARTS", "padStart", ({ restarts }) => restarts],
 ];
@@ -143,13 +143,15 @@ function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterS
     ...drainingHosts(cluster).map(
       (host) => `${host} is draining; to stop draining, run on that host: drain --undo\n`,
     ),
-    ...failedRenewals(cluster).map(([host, why]) => `the certificate of ${host} was not renewed: ${why}\n`),
+    ...failedCertificateRenewals(cluster).map(
+      ([host, why]) => `the certificate of ${host} was not renewed: ${why}\n`,
+    ),
     ...silentHosts.map(
       (host) => `the host ${host} does not answer; if it is gone for good: member remove ${host}\n`,
     ),
     ...clockOffsets.map(
       (offset) =>
-        `${clockText(offset)}; correct the wrong clock, because the leader's clock decides sale dates\n`,
+        `${clockOffsetText(offset)}; correct the wrong clock, because the leader's clock decides sale dates\n`,
     ),
   ];
 }
@@ -161,28 +163,28 @@ function accessNotes(cluster: ClusterStatus): readonly string[] {
   return lines.map((line) => `${line}\n`);
 }
 
-function sizeText(bytes: number): string {
+function formatByteSize(bytes: number): string {
   const mebibytes = Math.round(bytes / bytesPerMebibyte);
   return mebibytes < 1024 ? `${mebibytes} MiB` : `${(mebibytes / 1024).toFixed(1)} GiB`;
 }
 
-function forecastText(seconds: number): string {
+function diskFullForecastText(seconds: number): string {
   const hours = Math.ceil(seconds / 3_600);
   if (hours > 365 * 24) return "";
-  const time = hours <= 48 ? count(hours, "hour") : count(Math.round(hours / 24), "day");
+  const time = hours <= 48 ? countWithNoun(hours, "hour") : countWithNoun(Math.round(hours / 24), "day");
   return `, full in about ${time} at the recent rate`;
 }
 
-export function diskText({ dataBytes, freeBytes, totalBytes, fullInSeconds }: DiskUsage): string {
-  const space = `${sizeText(dataBytes)} of data, ${sizeText(freeBytes)} of ${sizeText(totalBytes)} free`;
-  return space + (fullInSeconds === undefined ? "" : forecastText(fullInSeconds));
+export function diskUsageText({ dataBytes, freeBytes, totalBytes, fullInSeconds }: DiskUsage): string {
+  const space = `${formatByteSize(dataBytes)} of data, ${formatByteSize(freeBytes)} of ${formatByteSize(totalBytes)} free`;
+  return space + (fullInSeconds === undefined ? "" : diskFullForecastText(fullInSeconds));
 }
 
 function diskNote(disk: DiskUsage): string {
   const advice = isDiskSpaceLow(disk)
     ? "; free some space or enlarge the disk, because a full one stops orders"
     : "";
-  return `disk${disk.host === undefined ? "" : ` of ${disk.host}`}: ${diskText(disk)}${advice}\n`;
+  return `disk${disk.host === undefined ? "" : ` of ${disk.host}`}: ${diskUsageText(disk)}${advice}\n`;
 }
 
 function archiveNotes(cluster: ClusterStatus): readonly string[] {
@@ -196,13 +198,13 @@ export function statusText(cluster: ClusterStatus): string {
   const term = cluster.engine === "course" ? " (log course: UNSAFE)" : ` in term ${cluster.term}`;
   const headline = `market ${cluster.market}, ${leadership}${term}`;
   const links = linkNotes(cluster.links ?? noLinkRules);
-  const stalled = stalledRecovery(cluster);
+  const stalled = stalledRecoveryAdvice(cluster);
   const below = [
     cluster.standalone
       ? "standalone: both roles share one process and its memory; there is no failover\n"
       : "",
     ...accessNotes(cluster),
-    ...pausedIn(cluster).map(({ title, meaning, advice }) => `${title}. ${meaning} ${advice}\n`),
+    ...pausedFeatureNotes(cluster).map(({ title, meaning, advice }) => `${title}. ${meaning} ${advice}\n`),
     ...(cluster.disks ?? []).map(diskNote),
     ...archiveNotes(cluster),
     ...hostNotes(cluster),

@@ -4,7 +4,7 @@
  * terminal and again from npm, and a service manager may send SIGTERM and then SIGHUP to every process.
  */
 import { statSync } from "node:fs";
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 
 /** Signals that arrive within this time after the first one count as the same stop request, not as a second Ctrl-C. */
 const duplicateSignalWindowMs = 1_000;
@@ -52,7 +52,7 @@ export function onOutputClosed(stop: () => void): void {
   for (const stream of [process.stdout, process.stderr]) {
     stream.removeAllListeners("error");
     stream.on("error", (error) => {
-      if (closedOutputCodes.includes(systemCode(error))) stop();
+      if (closedOutputCodes.includes(systemErrorCode(error))) stop();
     });
   }
 }

@@ -1,12 +1,12 @@
 /** Formats the trace of a request for `watch --requests` and `demo`. This module does no I/O. */
-import { describeDelayCause, slowMs } from "../../ui/model/trace.ts";
+import { describeDelayCause, slowOrderMs } from "../../ui/model/trace.ts";
 import { eventLine, eventParts, timeOfDay } from "./event-text.ts";
-import { ofKind, type RequestTrace } from "./request-traces.ts";
+import { eventsOfKind, type RequestTrace } from "./request-traces.ts";
 
 const timeWidth = 12;
 
-function responseOf({ steps }: RequestTrace) {
-  const [answer] = ofKind(steps, "request-answered");
+function findResponse({ steps }: RequestTrace) {
+  const [answer] = eventsOfKind(steps, "request-answered");
   return answer && { ...answer.event, tookMs: answer.at - (steps[0]?.at ?? 0) };
 }
 
@@ -22,14 +22,14 @@ export function stepLines(trace: RequestTrace, coloured: boolean): readonly stri
   });
   // A slow request without intermediate steps is not treated as delayed: it may have waited on purpose, as a long poll
   // of the change feed does.
-  const isDelayed = steps.length > 1 && (responseOf(trace)?.tookMs ?? 0) >= slowMs;
+  const isDelayed = steps.length > 1 && (findResponse(trace)?.tookMs ?? 0) >= slowOrderMs;
   const reason = isDelayed ? describeDelayCause(trace.events.map(eventParts)) : undefined;
   return reason === undefined ? lines : [...lines, `${" ".repeat(timeWidth)}  ${reason}`];
 }
 
 /** Formats a trace as a heading, one line per step, and an empty line. */
 export function traceLines(trace: RequestTrace, coloured: boolean): readonly string[] {
-  const route = responseOf(trace)?.route ?? "a request whose answer was not seen";
+  const route = findResponse(trace)?.route ?? "a request whose answer was not seen";
   return [
     `${timeOfDay(trace.steps[0]?.at ?? 0)}  ${route}  (${trace.request})`,
     ...stepLines(trace, coloured),

@@ -34,10 +34,13 @@ const garbageCollectorFlags = [
  * entry points.
  */
 type ProductionConfig = Exclude<ProcessConfig, CourseConfig>;
-type ConfigOf<Role> = Extract<ProductionConfig, { readonly role: Role }>;
-type Start<Role> = (config: ConfigOf<Role>, host: ProcessHost) => Promise<RunningProcess>;
+type ConfigForRole<Role> = Extract<ProductionConfig, { readonly role: Role }>;
+type RoleStartFunction<Role> = (config: ConfigForRole<Role>, host: ProcessHost) => Promise<RunningProcess>;
 
-export function runRole<Role extends ProductionConfig["role"]>(role: Role, start: Start<Role>): void {
+export function runRole<Role extends ProductionConfig["role"]>(
+  role: Role,
+  start: RoleStartFunction<Role>,
+): void {
   new SupervisedHost(roleStarter(role, start));
 }
 
@@ -47,11 +50,11 @@ export function runRole<Role extends ProductionConfig["role"]>(role: Role, start
  */
 export function roleStarter<Role extends ProductionConfig["role"]>(
   role: Role,
-  start: Start<Role>,
+  start: RoleStartFunction<Role>,
 ): StartRole {
   return async (config, host) => {
     assert(config.role === role && !("log" in config), `this program is for processes of the role ${role}`);
-    const running = await start(config as ConfigOf<Role>, host);
+    const running = await start(config as ConfigForRole<Role>, host);
     setFlagsFromString(garbageCollectorFlags.join(" "));
     setTimeout(flushCompileCache, compileCacheFlushDelayMs).unref();
     return running;

@@ -14,14 +14,14 @@ import {
   restoreMarket,
 } from "../../app/schema.ts";
 import { logIndex, term } from "../../lib/units.ts";
-import { CopyOutput } from "../../storage/archive/objects/full-copy.ts";
+import { FullCopyWriter } from "../../storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
 import { type MarketObjects, objectsInFolder } from "../../storage/archive/objects/objects.ts";
-import { encodeSegment, segmentOf } from "../../storage/archive/objects/segment.ts";
+import { describeSegment, encodeSegment } from "../../storage/archive/objects/segment.ts";
 import { appendEntry, type ReplayedMarket } from "../../storage/archive/restore/replay.ts";
-import { origin as firstOrigin } from "../../storage/backup/backup.test-support.ts";
+import { sampleOrigin as firstOrigin } from "../../storage/backup/backup.test-support.ts";
 import { BackupWriter } from "../../storage/backup/backup-writer.ts";
-import type { Origin } from "../../storage/backup/metadata.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { RestoreProgress } from "./restore-progress.ts";
 import { openSource } from "./restore-source.ts";
@@ -29,15 +29,15 @@ import { openSource } from "./restore-source.ts";
 export class ArchivedShop {
   readonly state: ReplayedMarket;
   /** The output of the `restore` run that created this market. */
-  said = "";
+  restoreOutput = "";
   /** The path of the newest log segment file in the archive. */
   lastSegment = "";
   readonly #t: TestContext;
   readonly #root: string;
-  readonly origin: Origin;
+  readonly origin: MarketOrigin;
   readonly objects: MarketObjects;
 
-  private constructor(t: TestContext, root: string, origin: Origin, state: ReplayedMarket) {
+  private constructor(t: TestContext, root: string, origin: MarketOrigin, state: ReplayedMarket) {
     [this.#t, this.#root, this.origin, this.state] = [t, root, origin, state];
     this.objects = objectsInFolder(openArchive(root, {}), `${origin.cluster}/`);
   }
@@ -64,7 +64,7 @@ export class ArchivedShop {
     );
     const { restock: _, ...definition } = goods;
     await shop.run({ kind: "found", rules, definition });
-    await shop.takeCopy();
+    await shop.takeFullCopy();
     return shop;
   }
 
@@ -74,14 +74,14 @@ export class ArchivedShop {
     const at = Date.now();
     const replies = await appendEntry(this.state, { at, commands });
     const entry = { ...this.state.last, payload: encodeBatch(at, commands.map(encodeCommand)) };
-    const { key } = segmentOf(entry.index, entry, at);
+    const { key } = describeSegment(entry.index, entry, at);
     await this.objects.put(key, await encodeSegment({ entries: [entry], stateHash: undefined }));
     this.lastSegment = join(this.#root, this.origin.cluster, key);
     return replies;
   }
 
-  async takeCopy(): Promise<void> {
-    const output = new CopyOutput(this.objects);
+  async takeFullCopy(): Promise<void> {
+    const output = new FullCopyWriter(this.objects);
     const writer = new BackupWriter(output, this.origin);
     const snapshot = await this.state.store.openSnapshot();
     await writer.begin();
@@ -115,13 +115,13 @@ export class ArchivedShop {
       last: base,
       atMs: 0,
     });
-    shop.said = lines.join("\n");
-    await shop.takeCopy();
+    shop.restoreOutput = lines.join("\n");
+    await shop.takeFullCopy();
     return shop;
   }
 
   /** Reads a file that the restore wrote into this market's data directory. */
-  file(name: string): string {
+  readRestoredFile(name: string): string {
     return readFileSync(join(this.#root, `data-${this.origin.cluster}`, name), "utf8");
   }
 }

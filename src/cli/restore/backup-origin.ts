@@ -3,10 +3,10 @@
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { storedTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import { readClusterFile, readSecret } from "../../processes/supervisor/data-directory/data-directory.ts";
-import type { Origin } from "../../storage/backup/metadata.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 
 /** Throws `CommandFailure` if the data directory cannot be backed up. */
-export function readOrigin(directory: string): Origin {
+export function readOrigin(directory: string): MarketOrigin {
   const parsed = readClusterFile(directory);
   const secret = readSecret(directory);
   if (parsed?.kind !== "valid" || secret === undefined) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
+import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { ArchivedShop } from "./archived-shop.test-support.ts";
@@ -9,12 +9,12 @@ longTest(
   async (t) => {
     let keys = 0;
     const command = (kind: Command["kind"], fields: object) =>
-      ({ kind, id: underKey(keys++), ...fields }) as Command;
+      ({ kind, id: idempotencyKeyId(keys++), ...fields }) as Command;
     const item = { kind: "name", name: "Lamp" } as const;
     const offer = [1, 2, 3, 4];
     const shop = await ArchivedShop.create(t, latestRules);
     await shop.run(
-      { ...order(underKey(keys++), "buy", named("Lamp", 6)), customer: "ann" },
+      { ...order(idempotencyKeyId(keys++), "buy", named("Lamp", 6)), customer: "ann" },
       command("join-waiting-list", { item, quantity: 5, customer: "ann", hold: offer, ticks: 600 }),
       command("edit-item", { item, delta: 1 }),
       tick,
@@ -30,7 +30,7 @@ longTest(
     });
     assert.partialDeepStrictEqual(await shop.run(exchange), [{ kind: "placed" }]);
     const restored = await shop.restore(moment);
-    const withNewKey = { ...exchange, id: underKey(keys++) } as Command;
+    const withNewKey = { ...exchange, id: idempotencyKeyId(keys++) } as Command;
     assert.partialDeepStrictEqual(
       await restored.run(exchange, withNewKey, command("confirm-hold", { hold: offer })),
       [

@@ -4,8 +4,8 @@
  */
 import { isoTime } from "../../lib/iso-time.ts";
 import type { UncarriedChange } from "../../storage/archive/restore/later-changes.ts";
-import type { FilledFromArchive } from "../../storage/archive/restore/restore-archive.ts";
-import { notesIn, raiseWarning } from "../../storage/archive/shipping/local-notes.ts";
+import type { ArchiveRestoreResult } from "../../storage/archive/restore/restore-archive.ts";
+import { openArchiveNotes, raiseWarning } from "../../storage/archive/shipping/local-notes.ts";
 import { RecordFile } from "./record-file.ts";
 
 /** Reasons for which a change is applied to the restored market, but must be checked by the operator. */
@@ -46,7 +46,7 @@ function riskSummary(uncarried: readonly UncarriedChange[], reason: UncarriedCha
  */
 export async function reportCarriedOver(
   directory: string,
-  { carried: { counts, uncarried }, writtenOff, isComplete }: FilledFromArchive,
+  { carried: { counts, uncarried }, writtenOff, isComplete }: ArchiveRestoreResult,
 ): Promise<string> {
   const file = new RecordFile(directory, "not-carried.jsonl");
   const toCheck = new RecordFile(directory, "to-check.jsonl");
@@ -66,7 +66,7 @@ export async function reportCarriedOver(
   if (unexpected.length > 0) {
     const names = [file, toCheck].flatMap(({ count, name }) => (count === 0 ? [] : name)).join(" and ");
     const listed = names === "" ? "" : ` Begin with those in ${names} in the data directory.`;
-    await raiseWarning(notesIn(directory), "not-carried", {
+    await raiseWarning(openArchiveNotes(directory), "not-carried", {
       title: "may have shipments or refunds that the restore could not carry over exactly",
       meaning: unexpected.join(" "),
       advice: `Compare the orders with your parcels, payments and stock before you sell, ship or refund.${listed}`,

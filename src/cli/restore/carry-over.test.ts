@@ -2,39 +2,42 @@ import assert from "node:assert/strict";
 import { rmSync, truncateSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { renderChangePage } from "../../api/http/pages/render-change-page.ts";
-import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
+import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { parseChanges } from "../../client/parse-changes.ts";
 import { present } from "../../lib/assert.ts";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { orderNumber, position } from "../../lib/units.ts";
 import { refundedTotal } from "../../market/changes/order-amounts.ts";
-import { fulfillmentOf } from "../../market/changes/order-units.ts";
+import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
 import { isFromRestore, isIrreversible } from "../../storage/archive/restore/irreversible.ts";
-import { changesAfter } from "../../storage/archive/restore/newest-state.ts";
+import { readChangesAfter } from "../../storage/archive/restore/newest-state.ts";
 import { writeAcceptedLoss } from "../../storage/archive/shipping/accepted.ts";
 import { ArchivedShop } from "./archived-shop.test-support.ts";
 
-let keys = 0;
+let nextIdempotencyKey = 0;
 const command = (kind: Command["kind"], fields: object) =>
-  ({ kind, id: underKey(keys++), ...fields }) as Command;
+  ({ kind, id: idempotencyKeyId(nextIdempotencyKey++), ...fields }) as Command;
 const lamp = { kind: "name", name: "Lamp" } as const;
-const one = { lines: [{ line: 0, quantity: 1 }] };
-const buy = (): Command => ({ ...order(underKey(keys++), "buy", named("Lamp", 2)), customer: "ann" });
+const oneUnit = { lines: [{ line: 0, quantity: 1 }] };
+const buy = (): Command => ({
+  ...order(idempotencyKeyId(nextIdempotencyKey++), "buy", named("Lamp", 2)),
+  customer: "ann",
+});
 const ship = (order: number, fields = {}) => command("fulfill", { order, ...fields });
 const cancel = (order: number) => command("cancel", { order });
-const giveBack = (order: number, fields = {}) =>
-  command("return-units", { order, ...one, restock: true, ...fields });
+const returnUnits = (order: number, fields = {}) =>
+  command("return-units", { order, ...oneUnit, restock: true, ...fields });
 const refund = (order: number, refundMinor: number, fields = {}) =>
   command("refund", { order, refundMinor, ...fields });
-const standingWarning = "archive-notes/warnings/not-carried.json";
+const notCarriedWarningFile = "archive-notes/warnings/not-carried.json";
 
 /**
  * Creates a shop with orders 0 to 2, each for two lamps and a total of 1,000. Four lamps remain in stock. Also returns
  * the current time, to restore to.
  */
-async function withOrders(t: TestContext): Promise<readonly [ArchivedShop, moment: number]> {
+async function createShopWithOrders(t: TestContext): Promise<readonly [ArchivedShop, moment: number]> {
   const shop = await ArchivedShop.create(t, latestRules);
   await shop.run(
     command("edit-item", { item: lamp, terms: { requiresShipping: true } }),
@@ -45,28 +48,28 @@ async function withOrders(t: TestContext): Promise<readonly [ArchivedShop, momen
   return [shop, Date.now()];
 }
 
-const stateOf = async ({ state }: ArchivedShop, number: number) =>
+const readOrderState = async ({ state }: ArchivedShop, number: number) =>
   present((await state.store.ordersNumbered([orderNumber(number)]))[0], "the order");
 
 /** Summarizes the status and refunded amount of orders 0 to 2, and the number of lamps in stock. */
-async function summary(shop: ArchivedShop): Promise<string> {
+async function summarizeOrders(shop: ArchivedShop): Promise<string> {
   assert.deepEqual((await shop.state.store.digest()).problems, []);
-  const states = await Promise.all([0, 1, 2].map((number) => stateOf(shop, number)));
+  const states = await Promise.all([0, 1, 2].map((number) => readOrderState(shop, number)));
   const texts = states.map(
-    (state) => `${state.cancellation ? "cancelled" : fulfillmentOf(state)} ${refundedTotal(state)}`,
+    (state) => `${state.cancellation ? "cancelled" : fulfillmentStateOf(state)} ${refundedTotal(state)}`,
   );
   return `${texts.join(", ")}; ${findItem(shop.state.market, lamp)?.quantity} free`;
 }
 
-const notCarried = (shop: ArchivedShop): readonly string[] =>
+const readNotCarried = (shop: ArchivedShop): readonly string[] =>
   shop
-    .file("not-carried.jsonl")
+    .readRestoredFile("not-carried.jsonl")
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line))
     .map(({ order, kind, reason }) => `${order} ${kind} ${reason}`);
 
-async function feed({ state }: ArchivedShop, after = 0) {
+async function readChangeFeed({ state }: ArchivedShop, after = 0) {
   const page = await state.store.changes({
     after: position(after),
     through: state.market.position,
@@ -76,27 +79,32 @@ async function feed({ state }: ArchivedShop, after = 0) {
 }
 
 test("after a point-in-time restore, later shipments and refunds stay recorded, so no order is shipped or refunded twice", async (t) => {
-  const [shop, moment] = await withOrders(t);
+  const [shop, moment] = await createShopWithOrders(t);
   const shared = shop.state.market.position;
   await shop.run(ship(0, { tracking: "DHL 1" }), cancel(1), refund(2, 400), buy(), ship(3));
   const restored = await shop.restore(moment);
-  assert.equal(await summary(restored), "fulfilled 0, cancelled 1000, unfulfilled 400; 4 free");
-  assert.match(restored.said, /were shipped: 1, such as order 3.*refunds: 1\).*--undo cancellations/s);
-  assert.throws(() => restored.file(standingWarning), /ENOENT/);
+  assert.equal(await summarizeOrders(restored), "fulfilled 0, cancelled 1000, unfulfilled 400; 4 free");
+  assert.match(
+    restored.restoreOutput,
+    /were shipped: 1, such as order 3.*refunds: 1\).*--undo cancellations/s,
+  );
+  assert.throws(() => restored.readRestoredFile(notCarriedWarningFile), /ENOENT/);
   const replies = await restored.run(ship(0), ship(1), refund(2, 1_000));
   assert.deepEqual(
     replies.map((reply) => reply.kind === "refused" && reply.refusal.reason),
     ["nothing-to-fulfill", "already-cancelled", "refund-too-large"],
   );
   assert.deepEqual(
-    (await feed(restored, shared))
+    (await readChangeFeed(restored, shared))
       .slice(0, -1)
       .map((each) => each.kind === "change-carried" && { ...each.original, at: each.at, stock: each.stock }),
-    (await feed(shop, shared)).slice(0, 3).map(({ id: _, ...original }, number) => ({ ...original, number })),
+    (await readChangeFeed(shop, shared))
+      .slice(0, 3)
+      .map(({ id: _, ...original }, number) => ({ ...original, number })),
   );
   await restored.run(tick, ship(2));
   const isNewSale: boolean[] = [];
-  for await (const row of changesAfter(restored.state, shared))
+  for await (const row of readChangesAfter(restored.state, shared))
     isNewSale.push(row.changes.some(isIrreversible) && !isFromRestore(row));
   assert.deepEqual(isNewSale, [false, false, false, false, true]);
 });
@@ -104,14 +112,14 @@ test("after a point-in-time restore, later shipments and refunds stay recorded, 
 longTest(
   "if a restore drops an order that was shipped, its units are deducted from the stock once, unless they were returned",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
-    const free = async (restored: ArchivedShop) => (await summary(restored)).split("; ")[1];
-    await shop.run(buy(), ship(3), giveBack(3), giveBack(3, { restock: false }));
+    const [shop, moment] = await createShopWithOrders(t);
+    const free = async (restored: ArchivedShop) => (await summarizeOrders(restored)).split("; ")[1];
+    await shop.run(buy(), ship(3), returnUnits(3), returnUnits(3, { restock: false }));
     await shop.run(buy(), ship(4), command("cancel-fulfillment", { order: 4, fulfillment: 1 }));
     const first = await shop.restore(moment);
     assert.equal(await free(first), "3 free");
-    assert.match(first.said, /written off shipped units that no restored order accounts for \(1\)/);
-    await first.run(buy(), ship(5, one));
+    assert.match(first.restoreOutput, /written off shipped units that no restored order accounts for \(1\)/);
+    await first.run(buy(), ship(5, oneUnit));
     await shop.run(tick);
     assert.equal(await free(await first.restore()), "1 free");
     assert.equal(await free(await shop.restore(moment)), "2 free", "a relative's parcel counts too");
@@ -122,88 +130,97 @@ longTest(
 longTest(
   "a restore stores a warning if the stock is too low to deduct the units shipped for a dropped order",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     await shop.run(command("edit-item", { item: lamp, delta: 2 }), buy(), buy(), buy());
-    await shop.run(ship(3, one), ship(4), ship(5));
+    await shop.run(ship(3, oneUnit), ship(4), ship(5));
     const restored = await shop.restore(moment);
-    assert.match(await summary(restored), /; 0 free/);
-    assert.deepEqual(notCarried(restored), ["5 order-fulfilled not-written-off"]);
-    assert.match(restored.file(standingWarning), /such as order 5/);
+    assert.match(await summarizeOrders(restored), /; 0 free/);
+    assert.deepEqual(readNotCarried(restored), ["5 order-fulfilled not-written-off"]);
+    assert.match(restored.readRestoredFile(notCarriedWarningFile), /such as order 5/);
   },
 );
 
 test("a restore reports no gap in the archive when the newest full copy is newer than the archived log", async (t) => {
-  const [shop] = await withOrders(t);
+  const [shop] = await createShopWithOrders(t);
   await shop.run(tick);
   rmSync(shop.lastSegment);
-  await shop.takeCopy();
-  assert.match((await shop.restore()).said, /^archive .*\n+full copy .* newer than the archived log/);
+  await shop.takeFullCopy();
+  assert.match(
+    (await shop.restore()).restoreOutput,
+    /^archive .*\n+full copy .* newer than the archived log/,
+  );
 });
 
 test("retrying a shipment, return or refund that a restore has re-applied returns the stored reply, even after a second restore", async (t) => {
-  const [shop, moment] = await withOrders(t);
-  const requests = [ship(0, one), giveBack(1), refund(2, 100)];
+  const [shop, moment] = await createShopWithOrders(t);
+  const requests = [ship(0, oneUnit), returnUnits(1), refund(2, 100)];
   await shop.run(...requests);
   const first = await shop.restore(moment);
   for (const restored of [first, await first.restore(), await shop.restore(moment)]) {
     const replies = await restored.run(...requests, { ...requests[2], refundMinor: 7 } as Command);
     assert.equal(replies.map(({ kind }) => kind).join(), "replayed,replayed,replayed,key-reused");
-    assert.equal(await summary(restored), "partial 0, unfulfilled 500, unfulfilled 100; 5 free");
+    assert.equal(await summarizeOrders(restored), "partial 0, unfulfilled 500, unfulfilled 100; 5 free");
   }
 });
 
 longTest(
   "if two markets restored from one archive accept a refund with the same idempotency key, a later restore applies both",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     const other = await shop.restore(moment);
     const [twice, partial] = [refund(0, 100), refund(1, 700)];
     await shop.run(twice, refund(1, 700));
     await other.run(twice, partial);
     const restored = await shop.restore(moment);
     assert.equal((await restored.run(twice, partial)).map(({ kind }) => kind).join(), "replayed,key-reused");
-    assert.match(await summary(restored), /^unfulfilled 200, unfulfilled 1000,/);
+    assert.match(await summarizeOrders(restored), /^unfulfilled 200, unfulfilled 1000,/);
   },
 );
 
 longTest(
   "a refund recorded in both the original and a restored market counts twice in the next restore, with a warning, until it is reversed",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     await shop.run(refund(1, 50));
     const other = await shop.restore(moment);
     await shop.run(refund(0, 100));
     await other.run(refund(0, 100), refund(1, 50));
     const restored = await shop.restore();
-    assert.match(await summary(restored), /^unfulfilled 200, unfulfilled 100,/);
-    assert.match(restored.file(standingWarning), /same one twice: 1, such as order 0.*to-check.jsonl/s);
+    assert.match(await summarizeOrders(restored), /^unfulfilled 200, unfulfilled 100,/);
+    assert.match(
+      restored.readRestoredFile(notCarriedWarningFile),
+      /same one twice: 1, such as order 0.*to-check.jsonl/s,
+    );
     await restored.run(command("reverse-refund", { order: 0, refundId: 2 }));
-    assert.match(await summary(await restored.restore()), /^unfulfilled 100, unfulfilled 100,/);
+    assert.match(await summarizeOrders(await restored.restore()), /^unfulfilled 100, unfulfilled 100,/);
   },
 );
 
 longTest(
   "a restore warns that shipments and refunds are unknown if another market in the archive has a log but no full copy",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     const other = await shop.restore(moment);
     await other.run(refund(0, 100));
     for await (const key of other.objects.list("copies/")) await other.objects.delete(key);
-    assert.match((await shop.restore(moment)).said, /no usable full copy.*shipments and refunds are unknown/);
+    assert.match(
+      (await shop.restore(moment)).restoreOutput,
+      /no usable full copy.*shipments and refunds are unknown/,
+    );
   },
 );
 
 longTest(
   "when a restore re-applies later refunds under new ids, a refund reversal still cancels the right refund",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     const reverse = (order: number, refundId: number) => command("reverse-refund", { order, refundId });
-    await shop.run(giveBack(0), refund(0, 400), refund(0, 40, { line: 0 }), reverse(0, 2));
+    await shop.run(returnUnits(0), refund(0, 400), refund(0, 40, { line: 0 }), reverse(0, 2));
     await shop.run(cancel(1), reverse(1, 1), refund(1, 900));
     const restored = await shop.restore(moment, "returns");
-    assert.equal(await summary(restored), "unfulfilled 40, cancelled 900, unfulfilled 0; 6 free");
-    assert.deepEqual(notCarried(restored), ["0 units-returned undone"]);
-    assert.partialDeepStrictEqual(await feed(restored), [
+    assert.equal(await summarizeOrders(restored), "unfulfilled 40, cancelled 900, unfulfilled 0; 6 free");
+    assert.deepEqual(readNotCarried(restored), ["0 units-returned undone"]);
+    assert.partialDeepStrictEqual(await readChangeFeed(restored), [
       { original: { refund: { number: 0, line: 0 } } },
       { original: { reversal: { number: 0, refundId: 1, refundMinor: 400 } } },
     ]);
@@ -213,17 +230,17 @@ longTest(
 longTest(
   "changes dropped with restore --undo stay dropped in later restores, even if another restored market has copies of them",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     await shop.run(cancel(0), refund(1, 100), refund(2, 400));
     const attempt = await shop.restore(moment);
     const restored = await shop.restore(moment, "cancellations,1");
-    assert.deepEqual(notCarried(restored), ["0 order-cancelled undone", "1 order-refunded undone"]);
-    assert.match(restored.said, /again because of --undo: 2, such as order 0/);
-    assert.throws(() => restored.file(standingWarning), /ENOENT/);
+    assert.deepEqual(readNotCarried(restored), ["0 order-cancelled undone", "1 order-refunded undone"]);
+    assert.match(restored.restoreOutput, /again because of --undo: 2, such as order 0/);
+    assert.throws(() => restored.readRestoredFile(notCarriedWarningFile), /ENOENT/);
     await attempt.run(tick);
     await shop.run(refund(2, 50));
     assert.equal(
-      await summary(await restored.restore()),
+      await summarizeOrders(await restored.restore()),
       "unfulfilled 0, unfulfilled 0, unfulfilled 450; 4 free",
     );
     await assert.rejects(shop.restore(moment, "cancelations"), /cannot undo "cancelations"/);
@@ -233,17 +250,17 @@ longTest(
 longTest(
   "a restore re-applies each shipment and refund once, even if several markets in the archive contain it",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     await shop.run(refund(1, 100));
     const first = await shop.restore(moment);
-    await first.run(ship(0, { ...one, tracking: "mistaken" }), refund(1, 100));
-    await shop.run(ship(0, { ...one, tracking: "real" }));
+    await first.run(ship(0, { ...oneUnit, tracking: "mistaken" }), refund(1, 100));
+    await shop.run(ship(0, { ...oneUnit, tracking: "real" }));
     const second = await shop.restore();
     await first.run(command("cancel-fulfillment", { order: 0, fulfillment: 1 }));
     for (const restored of [await second.restore(), await shop.restore(moment)]) {
-      assert.equal(await summary(restored), "partial 0, unfulfilled 200, unfulfilled 0; 4 free");
+      assert.equal(await summarizeOrders(restored), "partial 0, unfulfilled 200, unfulfilled 0; 4 free");
       assert.match(
-        JSON.stringify(await stateOf(restored, 0)),
+        JSON.stringify(await readOrderState(restored, 0)),
         /real.*mistaken.*fulfillment-cancelled.*"id":2/,
       );
     }
@@ -253,36 +270,36 @@ longTest(
 longTest(
   "if two markets in the archive changed an order in conflicting ways, a restore applies what fits and stores a warning",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     const other = await shop.restore();
-    await shop.run(cancel(0), refund(1, 400), ship(2, one));
-    await other.run(ship(0, one), refund(1, 1_000), ship(2));
+    await shop.run(cancel(0), refund(1, 400), ship(2, oneUnit));
+    await other.run(ship(0, oneUnit), refund(1, 1_000), ship(2));
     const restored = await shop.restore(moment);
-    assert.equal(await summary(restored), "fulfilled 1000, unfulfilled 1000, fulfilled 0; 4 free");
-    assert.deepEqual(notCarried(restored), [
+    assert.equal(await summarizeOrders(restored), "fulfilled 1000, unfulfilled 1000, fulfilled 0; 4 free");
+    assert.deepEqual(readNotCarried(restored), [
       "1 order-refunded conflict",
       "2 order-fulfilled conflict",
       "0 order-cancelled conflict",
     ]);
-    assert.match(restored.file(standingWarning), /conflicting changes.*: 3/);
+    assert.match(restored.readRestoredFile(notCarriedWarningFile), /conflicting changes.*: 3/);
   },
 );
 
 longTest(
   "a restore never applies another market's cancellation to a different order that has the same number",
   async (t) => {
-    const [shop] = await withOrders(t);
+    const [shop] = await createShopWithOrders(t);
     const other = await shop.restore();
     await shop.run(buy());
     await other.run(buy(), cancel(3));
-    assert.equal((await stateOf(await shop.restore(), 3)).cancellation, undefined);
+    assert.equal((await readOrderState(await shop.restore(), 3)).cancellation, undefined);
   },
 );
 
 longTest(
   "a restore omits the changes made in a trial restore if --undo names that market, or the operator has already accepted their loss",
   async (t) => {
-    const [shop] = await withOrders(t);
+    const [shop] = await createShopWithOrders(t);
     const trial = await shop.restore();
     const { cluster } = trial.origin;
     await trial.run(cancel(0));
@@ -290,18 +307,18 @@ longTest(
     await writeAcceptedLoss(shop.objects, cluster, index);
     await trial.run(refund(1, 7));
     assert.equal(
-      await summary(await shop.restore(undefined, cluster)),
+      await summarizeOrders(await shop.restore(undefined, cluster)),
       "unfulfilled 0, unfulfilled 0, unfulfilled 0; 4 free",
     );
     const restored = await shop.restore();
-    assert.equal(await summary(restored), "unfulfilled 0, unfulfilled 7, unfulfilled 0; 4 free");
-    assert.match(restored.said, new RegExp(`--undo ${cluster}`));
+    assert.equal(await summarizeOrders(restored), "unfulfilled 0, unfulfilled 7, unfulfilled 0; 4 free");
+    assert.match(restored.restoreOutput, new RegExp(`--undo ${cluster}`));
     assert.deepEqual(restored.origin.restorations[0]?.accepted, {
       [cluster]: index,
       [shop.origin.cluster]: shop.state.last.index,
     });
     assert.equal(
-      await summary(await shop.restore(undefined, cluster)),
+      await summarizeOrders(await shop.restore(undefined, cluster)),
       "unfulfilled 0, unfulfilled 0, unfulfilled 0; 4 free",
       "the copies in another market are left out too",
     );
@@ -311,37 +328,41 @@ longTest(
 longTest(
   "a return that a restore re-applies keeps its location, refund amount and exchange, even if the order's shipment is undone",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     await shop.run(
       command("add-location", { name: "Repair", sells: false }),
-      giveBack(0, { location: "repair", refundMinor: 123 }),
+      returnUnits(0, { location: "repair", refundMinor: 123 }),
       command("exchange", {
         order: 1,
-        returned: { ...one, restock: false },
+        returned: { ...oneUnit, restock: false },
         shape: "single",
         lines: [named("Rope", 1)],
       }),
       ship(2),
-      giveBack(2),
+      returnUnits(2),
     );
     const restored = await shop.restore(moment, "fulfillments");
-    assert.equal(await summary(restored), "unfulfilled 123, unfulfilled 500, unfulfilled 500; 5 free");
-    assert.equal((await stateOf(restored, 0)).returns?.[0]?.lines[0]?.location, "Repair");
-    assert.equal((await stateOf(restored, 1)).returns?.[0]?.exchangedFor, 3);
-    assert.deepEqual(notCarried(restored), ["2 order-fulfilled undone"]);
+    assert.equal(
+      await summarizeOrders(restored),
+      "unfulfilled 123, unfulfilled 500, unfulfilled 500; 5 free",
+    );
+    assert.equal((await readOrderState(restored, 0)).returns?.[0]?.lines[0]?.location, "Repair");
+    assert.equal((await readOrderState(restored, 1)).returns?.[0]?.exchangedFor, 3);
+    assert.deepEqual(readNotCarried(restored), ["2 order-fulfilled undone"]);
   },
 );
 
 longTest(
   "a restore that re-applies later changes does not bring back the personal data of an erased customer",
   async (t) => {
-    const [shop] = await withOrders(t);
+    const [shop] = await createShopWithOrders(t);
     const other = await shop.restore();
     await other.run(
       ship(0, { tracking: "secret" }),
       refund(0, 1, { reference: "secret", by: { note: "secret" } }),
     );
-    const texts = async () => JSON.stringify(await feed(await shop.restore())).match(/secret/g)?.length;
+    const texts = async () =>
+      JSON.stringify(await readChangeFeed(await shop.restore())).match(/secret/g)?.length;
     assert.equal(await texts(), 3);
     await shop.run({ kind: "forget-customer", customer: "ann", orders: [orderNumber(0)], changes: [] });
     assert.equal(await texts(), undefined);
@@ -351,22 +372,22 @@ longTest(
 longTest(
   "a restore re-applies the changes before a damaged archive segment, and stores a warning about those after it",
   async (t) => {
-    const [shop, moment] = await withOrders(t);
+    const [shop, moment] = await createShopWithOrders(t);
     await shop.run(ship(0));
     await shop.run(ship(1));
     truncateSync(shop.lastSegment, 20);
     await shop.run(refund(2, 400), buy(), ship(3));
     const restored = await shop.restore(moment);
-    assert.equal(await summary(restored), "fulfilled 0, unfulfilled 0, unfulfilled 0; 4 free");
-    assert.deepEqual(notCarried(restored), ["2 refund beyond-damage"]);
-    assert.match(restored.file(standingWarning), /could not be read.*such as order 2/);
+    assert.equal(await summarizeOrders(restored), "fulfilled 0, unfulfilled 0, unfulfilled 0; 4 free");
+    assert.deepEqual(readNotCarried(restored), ["2 refund beyond-damage"]);
+    assert.match(restored.readRestoredFile(notCarriedWarningFile), /could not be read.*such as order 2/);
   },
 );
 
 longTest(
   "a shipment that a restore re-applies keeps its corrected tracking number, and its location if that still has the stock",
   async (t) => {
-    const [shop] = await withOrders(t);
+    const [shop] = await createShopWithOrders(t);
     const deliver = () => command("edit-item", { item: lamp, location: "south", delta: 2 });
     await shop.run(command("add-location", { name: "south", sells: true }), deliver());
     const moment = Date.now();
@@ -377,11 +398,11 @@ longTest(
       ship(1, { location: "south" }),
     );
     const restored = await shop.restore(moment);
-    assert.equal(await summary(restored), "fulfilled 0, fulfilled 0, unfulfilled 0; 6 free");
-    assert.partialDeepStrictEqual((await stateOf(restored, 0)).events, [
+    assert.equal(await summarizeOrders(restored), "fulfilled 0, fulfilled 0, unfulfilled 0; 6 free");
+    assert.partialDeepStrictEqual((await readOrderState(restored, 0)).events, [
       { location: "south" },
       { texts: { tracking: "corrected" } },
     ]);
-    assert.equal(notCarried(restored).length, 1);
+    assert.equal(readNotCarried(restored).length, 1);
   },
 );

@@ -7,7 +7,7 @@ import { csvHeader, csvRows } from "../../api/routes/orders/orders-csv.ts";
 import { commandText } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { isoTime } from "../../lib/iso-time.ts";
-import { orderUnits } from "../../market/changes/order-units.ts";
+import { unitsByLine } from "../../market/changes/order-units.ts";
 import { createRenderer, type Renderer } from "../../market/changes/renderer.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
@@ -19,7 +19,7 @@ import { RecordFile } from "./record-file.ts";
 export class DroppedFiles implements DroppedHistorySink {
   readonly #files: Readonly<Record<"orders" | "returns" | "changes" | "commands", RecordFile>>;
   readonly #renderer: Renderer;
-  readonly #kinds = new Map<string, number>();
+  readonly #changeCountsByKind = new Map<string, number>();
 
   constructor(directory: string, definition: MarketDefinition) {
     this.#renderer = createRenderer(definition.currency, marketDecimals(definition));
@@ -34,7 +34,7 @@ export class DroppedFiles implements DroppedHistorySink {
   changes(rows: Uint8Array): void {
     for (const { kind, json } of renderChanges(this.#renderer, rows)) {
       this.#files.changes.add(`${json}\n`);
-      this.#kinds.set(kind, (this.#kinds.get(kind) ?? 0) + 1);
+      this.#changeCountsByKind.set(kind, (this.#changeCountsByKind.get(kind) ?? 0) + 1);
     }
   }
 
@@ -53,9 +53,9 @@ export class DroppedFiles implements DroppedHistorySink {
    * archive's newest state. `position` is the log position that the market is restored to.
    */
   finish(newest: string, position: number): string {
-    const shipped = this.#addOrders(newest, position);
+    const shipped = this.#writeAffectedOrders(newest, position);
     const { orders, returns, changes, commands } = this.#files;
-    const kinds = Array.from(this.#kinds, ([kind, count]) => `${count} × ${kind}`);
+    const kinds = Array.from(this.#changeCountsByKind, ([kind, count]) => `${count} × ${kind}`);
     const ifAny = (file: RecordFile, contents: string): string =>
       file.count === 0 ? "" : `            ${file.finish(contents)}`;
     return (
@@ -73,7 +73,7 @@ export class DroppedFiles implements DroppedHistorySink {
    * Writes the dropped orders, and the earlier orders with later changes, to the CSV files. Returns the numbers of the
    * dropped orders that were shipped.
    */
-  #addOrders(newest: string, position: number): readonly number[] {
+  #writeAffectedOrders(newest: string, position: number): readonly number[] {
     const shipped: number[] = [];
     const { orders, returns } = this.#files;
     const database = present(openReadOnlyView(newest), "the newest state");
@@ -86,7 +86,7 @@ export class DroppedFiles implements DroppedHistorySink {
         const last = [state.cancellation, state.returns?.at(-1), state.events?.at(-1)];
         if (state.order.position > position) {
           orders.add(rows(state));
-          if (orderUnits(state).some(({ fulfilled }) => fulfilled.length > 0))
+          if (unitsByLine(state).some(({ fulfilled }) => fulfilled.length > 0))
             shipped.push(state.order.number);
         } else if (last.some((row) => row !== undefined && row.position > position)) returns.add(rows(state));
       }

@@ -3,14 +3,14 @@
  * replayed onto that state.
  */
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { shellWord } from "../../lib/shell-word.ts";
-import { compareLog, type ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
-import { takeInventory } from "../../storage/archive/maintenance/inventory.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import { compareLogWithArchive, type ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
+import { listArchiveInventory } from "../../storage/archive/maintenance/inventory.ts";
 import { isUrl, openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
-import { marketFolders } from "../../storage/archive/restore/market-summary.ts";
+import { listMarketFolders } from "../../storage/archive/restore/market-summary.ts";
 import { noUsableCopyFailure } from "../../storage/archive/restore/newest-state.ts";
-import { findIntactCopy, replay } from "../../storage/archive/restore/replay.ts";
-import type { Origin } from "../../storage/backup/metadata.ts";
+import { findIntactCopy, replayArchive } from "../../storage/archive/restore/replay.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { fillStore } from "../../storage/backup/restore.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { isDirectory, openBackupFile, type RestoreOutput } from "./restore-source.ts";
@@ -27,7 +27,7 @@ export interface EarlierState {
 
 export interface MarketToRebuild {
   readonly data: string;
-  readonly origin: Origin;
+  readonly origin: MarketOrigin;
   /** Reads the log of the replica that has the newest entries. */
   readonly readLog: ReadStoredLog;
   /**
@@ -48,7 +48,7 @@ export function incompatibleSourceFailure(
   loss?: string,
 ): CommandFailure {
   return new CommandFailure(exitCodes.verification, `${source} ${why}. Nothing was changed.`, [
-    `Use another backup or archive, or create a new market from this one with \`bazaar restore ${shellWord(source)} --data ${shellWord(`${data}/restored`)}\`.`,
+    `Use another backup or archive, or create a new market from this one with \`bazaar restore ${quoteForShell(source)} --data ${quoteForShell(`${data}/restored`)}\`.`,
     ...(loss === undefined ? [] : [loss]),
   ]);
 }
@@ -66,10 +66,15 @@ export function fillEarlierState(
   store: Store,
   output: RestoreOutput,
 ): Promise<EarlierState> {
-  return (isUrl(source) || isDirectory(source) ? fromArchive : fromFile)(source, market, store, output);
+  return (isUrl(source) || isDirectory(source) ? fillFromArchiveFolder : fillFromBackupFile)(
+    source,
+    market,
+    store,
+    output,
+  );
 }
 
-async function fromFile(
+async function fillFromBackupFile(
   path: string,
   market: MarketToRebuild,
   store: Store,
@@ -100,14 +105,14 @@ async function fromFile(
   }
 }
 
-async function fromArchive(
+async function fillFromArchiveFolder(
   location: string,
   market: MarketToRebuild,
   store: Store,
   { say, progress }: RestoreOutput,
 ): Promise<EarlierState> {
   const { data, origin, readLog, neededThrough } = market;
-  const folders = await marketFolders(openArchive(location, process.env, restoreRetries), location);
+  const folders = await listMarketFolders(openArchive(location, process.env, restoreRetries), location);
   // If no folder is named after the market's id, `location` itself may be a renamed copy of the market's archive
   // folder.
   const folder =
@@ -115,21 +120,25 @@ async function fromArchive(
   if (folder === undefined) throw wrongMarketFailure(location, market);
   const { objects, inventory } = progress.trackArchive({
     objects: folder.objects,
-    inventory: await takeInventory(folder.objects),
+    inventory: await listArchiveInventory(folder.objects),
   });
   const copy = await findIntactCopy({ objects, inventory }, Number.POSITIVE_INFINITY, (line) =>
     say(`Warning: ${line}`),
   );
   if (copy === undefined) throw noUsableCopyFailure();
   if (copy.backup.origin.cluster !== origin.cluster) throw wrongMarketFailure(location, market);
-  const comparison = await compareLog(inventory, readLog);
+  const comparison = await compareLogWithArchive(inventory, readLog);
   if (comparison === "ahead" || comparison === "forked")
     throw incompatibleSourceFailure(folder.location, data, "has entries that the log lacks");
   const segments = inventory.segments.filter(
     ({ first }) => first <= neededThrough && copy.copy.index < neededThrough,
   );
   const needed = { objects, inventory: { ...inventory, copies: [copy.copy], segments } };
-  const { last, market: replayed, problem } = await replay(needed, copy, Number.POSITIVE_INFINITY, store);
+  const {
+    last,
+    market: replayed,
+    problem,
+  } = await replayArchive(needed, copy, Number.POSITIVE_INFINITY, store);
   if (problem !== undefined)
     throw incompatibleSourceFailure(
       folder.location,

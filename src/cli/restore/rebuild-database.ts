@@ -10,15 +10,15 @@ import { present } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { syncDirectory } from "../../lib/files/sync-directory.ts";
-import { shellWord } from "../../lib/shell-word.ts";
-import { type ReplicaLog, replicaLogs } from "../../processes/inspection/replica-logs.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import { listReplicaLogs, type ReplicaLog } from "../../processes/inspection/replica-logs.ts";
 import { isOtherMarketsLog } from "../../replication/external/check-history.ts";
 import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
 import { withNewStore } from "../../storage/backup/new-store.ts";
 import { quarantineFiles, StoreDamage, storeFile } from "../../storage/sqlite/file/damage.ts";
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
-import { duplicateStore } from "../../storage/sqlite/file/duplicate-store.ts";
-import { storedIndex } from "../../storage/sqlite/file/stored-index.ts";
+import { duplicateStoreForReplica } from "../../storage/sqlite/file/duplicate-store.ts";
+import { readStoredIndex } from "../../storage/sqlite/file/stored-index.ts";
 import { readBatch } from "../../storage/store/entry-input.ts";
 import { readOrigin } from "./backup-origin.ts";
 import { type EarlierState, fillEarlierState, incompatibleSourceFailure } from "./earlier-state.ts";
@@ -45,9 +45,9 @@ export async function rebuildDatabases(
   output: RestoreOutput,
 ): Promise<void> {
   const origin = readOrigin(data);
-  if (engineUrl !== undefined) await requireOwnLog(engineUrl, origin.cluster);
+  if (engineUrl !== undefined) await requireEngineHasMarketLog(engineUrl, origin.cluster);
   output.progress.begin("reading the log");
-  const logs = await replicaLogs(data, engineUrl);
+  const logs = await listReplicaLogs(data, engineUrl);
   const uncompactedLog = logs.find(({ directory }) => resolve(source) === join(directory, "log"));
   const first = uncompactedLog ?? present(logs[0], "a replica");
   if (uncompactedLog !== undefined && uncompactedLog.base.index > 0)
@@ -79,7 +79,11 @@ export async function rebuildDatabases(
       // Skips replicas whose logs cannot be replayed onto the restored state. After the start, they copy a peer's state
       // if they need to.
       if (log === first || isLogTruncated(log) || (await replayProblem(state, log)) !== undefined) continue;
-      await duplicateStore(scratchDirectoryOf(first), scratchDirectoryOf(log), log.identity.replica);
+      await duplicateStoreForReplica(
+        scratchDirectoryOf(first),
+        scratchDirectoryOf(log),
+        log.identity.replica,
+      );
       output.print(installDatabase(log, state));
     }
     output.print(installDatabase(first, state));
@@ -88,7 +92,7 @@ export async function rebuildDatabases(
   }
 }
 
-async function requireOwnLog(url: string, cluster: string): Promise<void> {
+async function requireEngineHasMarketLog(url: string, cluster: string): Promise<void> {
   const { withEngine } = await import("../../processes/supervisor/hosts/shared-market.ts");
   const record = await withEngine(url, (engine) => engine.read());
   if (record === undefined || isOtherMarketsLog(record, cluster))
@@ -101,7 +105,7 @@ async function requireOwnLog(url: string, cluster: string): Promise<void> {
 /** Whether the log has lost its last entries. The replica's database may then hold the only copy of the newest orders. */
 function isLogTruncated({ directory, last }: ReplicaLog): boolean {
   try {
-    return last.index === 0 || last.index < storedIndex(directory);
+    return last.index === 0 || last.index < readStoredIndex(directory);
   } catch (error) {
     if (error instanceof OperatingFailure) return false;
     throw error;
@@ -112,14 +116,16 @@ async function replayProblem(state: EarlierState, log: ReplicaLog): Promise<stri
   const ends = `ends at entry ${state.index}`;
   if (state.index < log.base.index) return `${ends}, but the log begins only at entry ${log.base.index + 1}`;
   if (state.index > log.last.index) return `${ends}, but the log ends at entry ${log.last.index} already`;
-  return (await sharesHistory(state, log)) ? undefined : "is from a copy of this market with another history";
+  return (await sharesHistoryWithLog(state, log))
+    ? undefined
+    : "is from a copy of this market with another history";
 }
 
 /**
  * Whether the restored state and the replica's log belong to the same history. Compares timestamps as well as terms,
  * because a diverged copy of a data directory reuses the same indexes and terms.
  */
-async function sharesHistory(
+async function sharesHistoryWithLog(
   { index, term, time }: EarlierState,
   { base, read }: ReplicaLog,
 ): Promise<boolean> {
@@ -146,7 +152,7 @@ function dataLossNote(
   data: string,
 ): string | undefined {
   if (index > last.index) return undefined;
-  return `That market would lack all later orders. \`bazaar log show ${basename(directory)} --uncommitted --data ${shellWord(data)}\` lists the commands that the log still has.`;
+  return `That market would lack all later orders. \`bazaar log show ${basename(directory)} --uncommitted --data ${quoteForShell(data)}\` lists the commands that the log still has.`;
 }
 
 /** Moves the database from the scratch directory into place, and returns a message for the operator. */

@@ -9,7 +9,7 @@ export class RecordFile {
   readonly #path: string;
   header = "";
   count = 0;
-  #text = "";
+  #unwrittenText = "";
 
   /** Deletes any file that an interrupted restore has left behind. */
   constructor(directory: string, name: string) {
@@ -20,8 +20,8 @@ export class RecordFile {
 
   add(record: string): void {
     this.count++;
-    this.#text += record;
-    if (this.#text.length >= chunkCharacters) this.#write();
+    this.#unwrittenText += record;
+    if (this.#unwrittenText.length >= chunkCharacters) this.#write();
   }
 
   /**
@@ -34,7 +34,7 @@ export class RecordFile {
   }
 
   #write(): void {
-    appendFileSync(this.#path, this.header + this.#text, { mode: 0o600, flush: true });
-    [this.header, this.#text] = ["", ""];
+    appendFileSync(this.#path, this.header + this.#unwrittenText, { mode: 0o600, flush: true });
+    [this.header, this.#unwrittenText] = ["", ""];
   }
 }

@@ -3,7 +3,7 @@
 import { storeTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import type { Engine, HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { createRestoredCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
-import { buildReplicas } from "../../storage/backup/restored-replicas.ts";
+import { createRestoredReplicas } from "../../storage/backup/restored-replicas.ts";
 import { fullDiskNotice, type RestoreOutput, type RestoreSource } from "./restore-source.ts";
 import { printLosses, protectionWarning } from "./restore-text.ts";
 
@@ -24,7 +24,7 @@ export async function restoreInto(
   const cluster = { orders: Number(orders ?? origin.replicas), secret: origin.secret, host };
   await createRestoredCluster(directory, cluster, log.engine, async (replicas) => {
     storeTokenHash(directory, origin.tokenHash);
-    const { state, restoration } = await buildReplicas(
+    const { state, restoration } = await createRestoredReplicas(
       replicas,
       (store) => fill(store).finally(() => progress.begin("writing the replicas")),
       fullDiskNotice(directory),

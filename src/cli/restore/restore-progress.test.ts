@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { takeInventory } from "../../storage/archive/maintenance/inventory.ts";
+import { listArchiveInventory } from "../../storage/archive/maintenance/inventory.ts";
 import { MemoryObjects } from "../../storage/archive/objects/objects.test-support.ts";
-import { keyBefore } from "../../storage/archive/objects/segment.ts";
+import { keyBeforeSegment } from "../../storage/archive/objects/segment.ts";
 import { RestoreProgress } from "./restore-progress.ts";
 
 test("a restore prints its progress every five seconds", async (t) => {
   const objects = new MemoryObjects();
-  const segment = (i: number): string => `${keyBefore(i)}-${i}-${i * 1_000}-${"0".repeat(16)}.gz`;
+  const segment = (i: number): string => `${keyBeforeSegment(i)}-${i}-${i * 1_000}-${"0".repeat(16)}.gz`;
   const part = "copies/1-a/part-000000";
   for (const key of [part, "copies/1-a/done-0-0-1", ...[1, 2, 3].map(segment)])
     await objects.put(key, new Uint8Array(1));
   t.mock.timers.enable({ apis: ["setInterval"] });
   const lines: string[] = [];
   const progress = new RestoreProgress((line) => lines.push(line));
-  const archive = progress.trackArchive({ objects, inventory: await takeInventory(objects) });
+  const archive = progress.trackArchive({ objects, inventory: await listArchiveInventory(objects) });
   const file = progress.trackFile(
     { stat: async () => ({ size: 200 }), read: async () => ({ bytesRead: 1 }) },
     "checking",

@@ -5,29 +5,29 @@ import { type FileHandle, mkdtemp, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { logIndex, position, term } from "../../lib/units.ts";
 import { marketState } from "../../market/state/market.ts";
-import { spanLines, spansOf } from "../../storage/archive/maintenance/inventory.ts";
+import { describeSpans, restorableSpans } from "../../storage/archive/maintenance/inventory.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { findArchiveDamage } from "../../storage/archive/restore/check-archive.ts";
-import { findMarket, readCurrentMetadata } from "../../storage/archive/restore/find-market.ts";
+import { findArchivedMarket, readCurrentMetadata } from "../../storage/archive/restore/find-market.ts";
 import { withScratchStore } from "../../storage/archive/restore/newest-state.ts";
-import { findRelatives } from "../../storage/archive/restore/relatives.ts";
+import { findRelatedMarkets } from "../../storage/archive/restore/relatives.ts";
 import {
-  type ArchiveRestore,
+  type ArchiveRestoreOptions,
   fillFromArchive,
-  replayToGoal,
-  startingCopy,
+  findStartingCopy,
+  replayToRestorePoint,
   untilNewest,
 } from "../../storage/archive/restore/restore-archive.ts";
 import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
 import { BackupDamaged } from "../../storage/backup/chunks.ts";
-import type { Origin } from "../../storage/backup/metadata.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { type CheckedBackup, checkBackup, fillStore } from "../../storage/backup/restore.ts";
 import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts";
-import { restorationOf } from "../../storage/backup/restored-state.ts";
+import { newRestoration } from "../../storage/backup/restored-state.ts";
 import type { Store } from "../../storage/store/port.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { parseTimeFlag } from "../arguments/time-flag.ts";
@@ -42,7 +42,7 @@ import { parseUndoFlag } from "./undo-flag.ts";
  * printed summary of its contents, and throw `CommandFailure` if it is damaged.
  */
 export interface RestoreSource {
-  readonly origin: Origin;
+  readonly origin: MarketOrigin;
   check(): Promise<void>;
   fill(store: Store): Promise<FilledStoreState>;
   close?(): Promise<void>;
@@ -68,8 +68,8 @@ export const fullDiskNotice =
   };
 
 export function openSource(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
-  if (isUrl(path) || isDirectory(path)) return archiveSource(path, flags, output);
-  if (flags.until === undefined && !flags.undo?.length) return fileSource(path, output);
+  if (isUrl(path) || isDirectory(path)) return openArchiveSource(path, flags, output);
+  if (flags.until === undefined && !flags.undo?.length) return openBackupFileSource(path, output);
   throw usageFailure(
     `${flags.until === undefined ? "--undo" : "--until"} needs an archive, but ${path} is not a directory or a URL.`,
     "Give the directory or URL that was passed to `up --archive`.",
@@ -94,7 +94,7 @@ export async function openBackupFile(
   try {
     file = await open(path, "r");
   } catch (error) {
-    if (systemCode(error) === undefined) throw error;
+    if (systemErrorCode(error) === undefined) throw error;
     throw usageFailure(`${path} cannot be read: ${(error as Error).message}.`);
   }
   const backup = await checkBackup(progress.trackFile(file, "checking")).catch(async (error: unknown) => {
@@ -107,7 +107,10 @@ export async function openBackupFile(
   return { file, backup };
 }
 
-async function fileSource(path: string, { print, progress }: RestoreOutput): Promise<RestoreSource> {
+async function openBackupFileSource(
+  path: string,
+  { print, progress }: RestoreOutput,
+): Promise<RestoreSource> {
   const { file, backup } = await openBackupFile(path, progress);
   const { origin, contents, state } = backup;
   print(describeState(origin, state, `begun       ${origin.begun}\n`, contents.cancellations));
@@ -115,7 +118,7 @@ async function fileSource(path: string, { print, progress }: RestoreOutput): Pro
     origin,
     check: () => Promise.resolve(),
     async fill(store) {
-      const restoration = { ...restorationOf(state.counters), accepted: {} };
+      const restoration = { ...newRestoration(state.counters), accepted: {} };
       const base = { index: logIndex(contents.index), term: term(contents.term) };
       return {
         state: await fillStore(progress.trackFile(file, "restoring"), backup, restoration, store),
@@ -130,16 +133,16 @@ async function fileSource(path: string, { print, progress }: RestoreOutput): Pro
 const newFullCopyAdvice =
   "If the market still runs, `bazaar archive copy` repairs the archive with a new full copy.";
 
-async function archiveSource(
+async function openArchiveSource(
   location: string,
   { until, data, check, undo = [] }: SourceFlags,
   { print, say, progress }: RestoreOutput,
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
   const untilMs = until === undefined ? untilNewest : parseUntilFlag(until);
-  const archive = progress.trackArchive(await findMarket(location));
+  const archive = progress.trackArchive(await findArchivedMarket(location));
   const directory = resolve(data);
-  const restore: ArchiveRestore = {
+  const restore: ArchiveRestoreOptions = {
     archive,
     untilMs,
     undo: parseUndoFlag(undo),
@@ -152,8 +155,8 @@ async function archiveSource(
   const damaged = check ? await findArchiveDamage(archive) : undefined;
   const copies = archive.inventory.copies.filter(({ folder }) => !damaged?.has(folder));
   const segments = archive.inventory.segments.filter(({ key }) => !damaged?.has(key));
-  const spans = spansOf({ ...archive.inventory, copies, segments });
-  for (const line of spanLines(spans, archive.inventory.segments.at(-1)?.last ?? 0)) print(`${line}\n`);
+  const spans = restorableSpans({ ...archive.inventory, copies, segments });
+  for (const line of describeSpans(spans, archive.inventory.segments.at(-1)?.last ?? 0)) print(`${line}\n`);
   /**
    * Adds to an error the advice to take a new full copy. Only if the newest state was requested, because a new copy
    * cannot make earlier points in time restorable.
@@ -162,7 +165,7 @@ async function archiveSource(
     if (!(error instanceof CommandFailure) || untilMs !== untilNewest) throw error;
     throw new CommandFailure(error.exitCode, error.message, [newFullCopyAdvice, ...error.advice]);
   };
-  const copy = await startingCopy(restore).catch(adviseCopy);
+  const copy = await findStartingCopy(restore).catch(adviseCopy);
   const { tokenHash, ...rest } = copy.backup.origin;
   const current = await readCurrentMetadata(archive.objects);
   if (current === undefined)
@@ -182,7 +185,7 @@ async function archiveSource(
       const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
       const trial = { ...restore, scratch, onFull: exitOnFullDisk(scratch) };
       const { market, atMs } = await withScratchStore(trial, (store) =>
-        replayToGoal(trial, copy, store),
+        replayToRestorePoint(trial, copy, store),
       ).catch(adviseCopy);
       print(describeState(origin, marketState(market), moment(atMs)));
       if (damage.length === 0) return;
@@ -195,11 +198,11 @@ async function archiveSource(
     async fill(store) {
       const files = new DroppedFiles(directory, copy.backup.state.definition);
       let dropped = "";
-      const onNewest: ArchiveRestore["onNewest"] = ({ market }) => {
+      const onNewest: ArchiveRestoreOptions["onNewest"] = ({ market }) => {
         dropped = files.finish(restore.scratch, market.position);
       };
       const accepted = await readAcceptedLosses(archive.objects);
-      const related = await findRelatives(location, origin, accepted, warn);
+      const related = await findRelatedMarkets(location, origin, accepted, warn);
       const relatives = related.map((each) => ({ ...each, ...progress.trackArchive(each) }));
       const filled = await fillFromArchive(
         { ...restore, relatives, accepted, dropped: files, onNewest },

@@ -1,16 +1,16 @@
 /** Formats the summaries and warnings that `restore` prints about a backup or an archive. */
 
-import { accessTable, defaultAccess, keysTable } from "../../features/access/tables.ts";
+import { accessTable, apiKeysTable, defaultAccess } from "../../features/access/tables.ts";
 import { salesTable } from "../../features/waiting-room/tables.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import { ordersInState } from "../../market/state/state-checks.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
-import type { Origin } from "../../storage/backup/metadata.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 
 function accessText(state: MarketState): string {
   const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
-  const keys = rowsIn(state, keysTable).filter(({ status }) => status !== "revoked").length;
+  const keys = rowsIn(state, apiKeysTable).filter(({ status }) => status !== "revoked").length;
   if (keys === 0) return kind;
   const counted = keys === 1 ? "1 key waits" : `${keys} keys wait`;
   return `${kind}; after a restore, ${counted} for \`key resume ID\``;
@@ -20,13 +20,13 @@ function accessText(state: MarketState): string {
  * Returns a warning if the restored market is open and has no BAZAAR_TOKEN. This can surprise the operator: a restore
  * loses any token or access mode that was set after the backup.
  */
-export function protectionWarning({ tokenHash }: Origin, state: MarketState): string | undefined {
+export function protectionWarning({ tokenHash }: MarketOrigin, state: MarketState): string | undefined {
   const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
   if (kind !== "open" || tokenHash !== undefined) return undefined;
   return "The restored market has no protection: its access is open, and it has no BAZAAR_TOKEN. Unless you start it with that variable or with --access shop, anybody who reaches it through a proxy or from this machine can change items and cancel orders.";
 }
 
-function salesLine(state: MarketState): string {
+function pausedSalesLine(state: MarketState): string {
   const names = rowsIn(state, salesTable).flatMap((sale) => (sale.state === "ended" ? [] : [sale.name]));
   if (names.length === 0) return "";
   return `sales       ${names.join(", ")}; after a restore, paused until \`sale resume NAME\`\n`;
@@ -34,7 +34,7 @@ function salesLine(state: MarketState): string {
 
 /** Summarises a restored state. `time` is a preformatted line about the time of that state. */
 export function describeState(
-  origin: Origin,
+  origin: MarketOrigin,
   state: MarketState,
   time: string,
   cancellations?: number,
@@ -44,7 +44,7 @@ export function describeState(
   return (
     `market      ${origin.market}: ${state.items.length} items, ${ordersInState(state)} orders${cancelled}\n` +
     `access      ${accessText(state)}\n` +
-    salesLine(state) +
+    pausedSalesLine(state) +
     time +
     `position    ${position}, rules ${rules}\n` +
     `cluster     ${origin.cluster}\n`

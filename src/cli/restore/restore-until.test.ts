@@ -2,52 +2,64 @@ import assert from "node:assert/strict";
 import { truncateSync } from "node:fs";
 import { test } from "node:test";
 import { sales } from "../../app/features.ts";
-import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
+import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
-import { entriesTable } from "../../features/waiting-lists/tables.ts";
-import { factsOf, salesTable } from "../../features/waiting-room/tables.ts";
+import { waitingListTable } from "../../features/waiting-lists/tables.ts";
+import { salesTable, toPublicSale } from "../../features/waiting-room/tables.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import { marketState, rowsOf } from "../../market/state/market.ts";
-import { findChanges } from "../../storage/store/all-pages.test-support.ts";
+import { findAllChanges } from "../../storage/store/all-pages.test-support.ts";
 import { ArchivedShop } from "./archived-shop.test-support.ts";
 
-let keys = 0;
-const id = () => underKey(keys++);
+let nextIdempotencyKey = 0;
+const newRequestId = () => idempotencyKeyId(nextIdempotencyKey++);
 const holdId = (word: number): Hash128 => [word, 0, 0, 0];
-const item = (name: string) => ({ kind: "name", name }) as const;
+const itemNamed = (name: string) => ({ kind: "name", name }) as const;
 
-const buy = (name = "Rope", quantity = 1) => order(id(), "buy", named(name, quantity));
-const cancel = (number: number): Command => ({ kind: "cancel", id: id(), order: orderNumber(number) });
-const add = (name: string): Command => ({
+const buy = (name = "Rope", quantity = 1) => order(newRequestId(), "buy", named(name, quantity));
+const cancel = (number: number): Command => ({
+  kind: "cancel",
+  id: newRequestId(),
+  order: orderNumber(number),
+});
+const addItem = (name: string): Command => ({
   kind: "add-item",
-  id: id(),
+  id: newRequestId(),
   item: { name, priceMinor: 1, quantity: 1 },
 });
-const deliver = (name: string): Command => ({ kind: "change-item", id: id(), item: item(name), delta: 1 });
+const deliver = (name: string): Command => ({
+  kind: "change-item",
+  id: newRequestId(),
+  item: itemNamed(name),
+  delta: 1,
+});
 const hold = (word: number, name = "Lamp"): Command => ({
-  ...{ kind: "hold", id: id(), hold: holdId(word), shape: "single", lines: [named(name, 1)] },
+  ...{ kind: "hold", id: newRequestId(), hold: holdId(word), shape: "single", lines: [named(name, 1)] },
   ...{ ticks: 60, ticksMax: 60, unitsMax: 5, customer: `customer-${word}` },
 });
-const wait = (word: number): Command => ({
-  ...{ kind: "join-waiting-list", id: id(), hold: holdId(word), item: item("Äpfel") },
+const joinWaitingList = (word: number): Command => ({
+  ...{ kind: "join-waiting-list", id: newRequestId(), hold: holdId(word), item: itemNamed("Äpfel") },
   ...{ quantity: 1, ticks: 60, customer: `customer-${word}` },
 });
-const release = (word: number): Command => ({ kind: "release-hold", id: id(), hold: holdId(word) });
+const release = (word: number): Command => ({ kind: "release-hold", id: newRequestId(), hold: holdId(word) });
 const settle = (word: number): Command => ({
-  ...{ kind: "settle-hold", id: id(), hold: holdId(word), reference: `payment-${word}` },
+  ...{ kind: "settle-hold", id: newRequestId(), hold: holdId(word), reference: `payment-${word}` },
   ...{ searched: position(0), recorded: position(0) },
 });
 
 /** Runs the commands, and returns each one's order number or refusal reason. */
-async function outcomes(shop: ArchivedShop, ...commands: Command[]): Promise<readonly (number | string)[]> {
+async function runForOutcomes(
+  shop: ArchivedShop,
+  ...commands: Command[]
+): Promise<readonly (number | string)[]> {
   return (await shop.run(...commands)).map((reply) => {
     if (reply.kind === "placed") return reply.order.number;
     return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
   });
 }
 
-const kindsIn = (lines: string): readonly string[] =>
+const kindsInJsonLines = (lines: string): readonly string[] =>
   lines
     .trim()
     .split("\n")
@@ -57,28 +69,28 @@ test("a point-in-time restore reuses no dropped order number, and lists every dr
   const shop = await ArchivedShop.create(t, 8);
   await shop.run(buy());
   const moment = Date.now();
-  await shop.run(buy(), hold(1), wait(2), deliver("Rope"), add("Vase"));
-  await shop.run({ kind: "add-webhook", id: id(), url: "https://shop.example/" });
+  await shop.run(buy(), hold(1), joinWaitingList(2), deliver("Rope"), addItem("Vase"));
+  await shop.run({ kind: "add-webhook", id: newRequestId(), url: "https://shop.example/" });
 
   const restored = await shop.restore(moment);
-  assert.deepEqual(await outcomes(restored, cancel(1), buy(), cancel(1), cancel(2)), [
+  assert.deepEqual(await runForOutcomes(restored, cancel(1), buy(), cancel(1), cancel(2)), [
     "order-not-found",
     2,
     "order-not-found",
     "cancelled",
   ]);
-  await restored.run(add("Vase"));
-  assert.equal(findItem(restored.state.market, item("Vase"))?.id, 5);
+  await restored.run(addItem("Vase"));
+  assert.equal(findItem(restored.state.market, itemNamed("Vase"))?.id, 5);
   assert.equal(findItem(restored.state.market, { kind: "id", id: itemId(4) })?.terms?.retired, true);
-  assert.deepEqual(kindsIn(restored.file("dropped-changes.jsonl")), [
+  assert.deepEqual(kindsInJsonLines(restored.readRestoredFile("dropped-changes.jsonl")), [
     "order-placed",
     "hold-made",
     "waiting-list-joined",
     "item-changed",
     "item-added",
   ]);
-  assert.deepEqual(kindsIn(restored.file("dropped-commands.jsonl")), ["add-webhook"]);
-  assert.match(restored.said, /1 × hold-made.*dropped-changes.jsonl/);
+  assert.deepEqual(kindsInJsonLines(restored.readRestoredFile("dropped-commands.jsonl")), ["add-webhook"]);
+  assert.match(restored.restoreOutput, /1 × hold-made.*dropped-changes.jsonl/);
   assert.deepEqual((await restored.state.store.digest()).problems, []);
 });
 
@@ -98,21 +110,22 @@ for (const [rules, afterRestore] of [
       sales.paused(state.market).map(({ severity = "warning" }) => severity);
     const change = (name: string, state: "running" | "paused"): Command => ({
       kind: "change-sale",
-      id: id(),
+      id: newRequestId(),
       name,
       state,
     });
     const shop = await ArchivedShop.create(t, rules);
     const terms = { products: [], admissionSeconds: 60, nonce: holdId(1), seedHash: "0" };
     for (const name of ["Rope", "Lamp"])
-      await shop.run({ kind: "create-sale", id: id(), name, items: [name], ...terms });
+      await shop.run({ kind: "create-sale", id: newRequestId(), name, items: [name], ...terms });
     await shop.run(change("Rope", "paused"));
     assert.deepEqual(severities(shop), ["notice"]);
 
     const restored = await (await shop.restore()).restore();
     const { market } = restored.state;
     assert.deepEqual(severities(restored), ["notice", afterRestore]);
-    for (const sale of rowsOf(market, salesTable).all()) assert.equal(factsOf(market, sale).state, "paused");
+    for (const sale of rowsOf(market, salesTable).all())
+      assert.equal(toPublicSale(market, sale).state, "paused");
     await restored.run(change("Lamp", "running"), change("Lamp", "paused"));
     assert.deepEqual(severities(restored), ["notice", "notice"]);
   });
@@ -122,24 +135,25 @@ test("a late payment that was marked refund-due stays so after a point-in-time r
   const [active, ended, waiting, later, ofLaterItem] = [1, 2, 3, 4, 5] as const;
   const all = [active, ended, waiting, later, ofLaterItem];
   const refunds = all.map(() => "refund-due");
-  await shop.run(hold(active), hold(ended), release(ended), wait(waiting));
+  await shop.run(hold(active), hold(ended), release(ended), joinWaitingList(waiting));
   const moment = Date.now();
-  await shop.run(tick, add("Vase"), hold(later), hold(ofLaterItem, "Vase"), deliver("Äpfel"));
+  await shop.run(tick, addItem("Vase"), hold(later), hold(ofLaterItem, "Vase"), deliver("Äpfel"));
   await shop.run(...all.map(release), buy("Lamp", 10), buy("Vase"), buy("Äpfel"));
-  assert.deepEqual(await outcomes(shop, ...all.map(settle)), refunds);
+  assert.deepEqual(await runForOutcomes(shop, ...all.map(settle)), refunds);
 
   const restored = await shop.restore(moment);
   const { market, store } = restored.state;
-  assert.deepEqual(await outcomes(restored, ...all.map(settle)), refunds);
-  assert.deepEqual(await outcomes(restored, { kind: "confirm-hold", id: id(), hold: holdId(active) }), [
-    "hold-released",
-  ]);
-  assert.equal(findItem(market, item("Lamp"))?.quantity, 10);
-  assert.equal(rowsOf(market, entriesTable).size, 0);
-  const recorded = await findChanges(store, { key: holdId(later), through: market.position, limit: 9 });
+  assert.deepEqual(await runForOutcomes(restored, ...all.map(settle)), refunds);
+  assert.deepEqual(
+    await runForOutcomes(restored, { kind: "confirm-hold", id: newRequestId(), hold: holdId(active) }),
+    ["hold-released"],
+  );
+  assert.equal(findItem(market, itemNamed("Lamp"))?.quantity, 10);
+  assert.equal(rowsOf(market, waitingListTable).size, 0);
+  const recorded = await findAllChanges(store, { key: holdId(later), through: market.position, limit: 9 });
   assert.match(JSON.stringify(recorded), /refund-due.*payment-4/, "it is found when the hold is forgotten");
   assert.deepEqual((await store.digest()).problems, []);
-  assert.deepEqual(await outcomes(await restored.restore(), ...all.map(settle)), refunds);
+  assert.deepEqual(await runForOutcomes(await restored.restore(), ...all.map(settle)), refunds);
 });
 
 test("after a restore, a payment with a wrong amount or a duplicate payment is still refused, and the correct payment confirms the hold", async (t) => {
@@ -153,13 +167,16 @@ test("after a restore, a payment with a wrong amount or a duplicate payment is s
 
   const restored = await (await shop.restore(moment)).restore();
   assert.deepEqual(
-    await outcomes(restored, ...payAll({ reference: "short" })),
+    await runForOutcomes(restored, ...payAll({ reference: "short" })),
     Array(3).fill("hold-changed"),
   );
-  assert.deepEqual(await outcomes(restored, ...payAll({ reference: "second" })), Array(3).fill("refund-due"));
-  assert.deepEqual(await outcomes(restored, ...payAll({})), [3, 4, "hold-not-found"]);
+  assert.deepEqual(
+    await runForOutcomes(restored, ...payAll({ reference: "second" })),
+    Array(3).fill("refund-due"),
+  );
+  assert.deepEqual(await runForOutcomes(restored, ...payAll({})), [3, 4, "hold-not-found"]);
   const { market, store } = restored.state;
-  const recorded = await findChanges(store, { key: holdId(later), through: market.position, limit: 9 });
+  const recorded = await findAllChanges(store, { key: holdId(later), through: market.position, limit: 9 });
   assert.deepEqual(JSON.stringify(recorded).match(/short|second/g), ["short", "second"]);
   assert.deepEqual((await store.digest()).problems, []);
 });
@@ -171,7 +188,7 @@ test("a restore skips the order numbers and applies the customer erasures that l
   const changes = Array.from({ length: shop.state.market.position }, (_, i) => position(i + 1));
   await shop.run(buy(), buy(), buy());
   truncateSync(shop.lastSegment, 20);
-  await shop.run(buy(), add("Vase"), {
+  await shop.run(buy(), addItem("Vase"), {
     kind: "forget-customer",
     customer: "customer-1",
     orders: [orderNumber(0)],
@@ -179,11 +196,14 @@ test("a restore skips the order numbers and applies the customer erasures that l
   });
 
   const restored = await shop.restore(moment);
-  assert.deepEqual(await outcomes(restored, buy(), settle(1)), [1_002, "refund-due"]);
+  assert.deepEqual(await runForOutcomes(restored, buy(), settle(1)), [1_002, "refund-due"]);
   assert.equal(restored.state.market.items.length, 4);
-  assert.deepEqual(kindsIn(restored.file("dropped-commands.jsonl")), ["place", "add-item"]);
+  assert.deepEqual(kindsInJsonLines(restored.readRestoredFile("dropped-commands.jsonl")), [
+    "place",
+    "add-item",
+  ]);
   const files = ["orders.csv", "changes.jsonl", "commands.jsonl"].map((name) =>
-    restored.file(`dropped-${name}`),
+    restored.readRestoredFile(`dropped-${name}`),
   );
   assert.doesNotMatch(JSON.stringify([files, marketState(restored.state.market)]), /customer-1|payment-1/);
 });
@@ -195,23 +215,27 @@ test("a second restore from an archive reuses no order numbers of the first rest
   await original.run(buy());
   const first = await original.restore(moment);
   const begun = Date.now();
-  assert.deepEqual(await outcomes(first, release(1), buy("Lamp", 10), settle(1)), ["hold", 1, "refund-due"]);
-  assert.deepEqual(await outcomes(await first.restore(begun), buy(), settle(1)), [2, "refund-due"]);
+  assert.deepEqual(await runForOutcomes(first, release(1), buy("Lamp", 10), settle(1)), [
+    "hold",
+    1,
+    "refund-due",
+  ]);
+  assert.deepEqual(await runForOutcomes(await first.restore(begun), buy(), settle(1)), [2, "refund-due"]);
   const again = await original.restore();
-  assert.deepEqual(await outcomes(again, buy(), settle(1)), [3, "refund-due"]);
-  assert.match(again.said, /descends from the same market/);
+  assert.deepEqual(await runForOutcomes(again, buy(), settle(1)), [3, "refund-due"]);
+  assert.match(again.restoreOutput, /descends from the same market/);
 });
 
 test("a point-in-time restore warns about items that become visible again because they were hidden after the restore point", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const hide = (name: string): Command => ({
     kind: "edit-item",
-    id: id(),
-    item: item(name),
+    id: newRequestId(),
+    item: itemNamed(name),
     terms: { hidden: true },
   });
   await shop.run(hide("Lamp"));
   const moment = Date.now();
-  await shop.run(hide("Rope"), add("Later"), hide("Later"));
-  assert.match((await shop.restore(moment)).said, /visible again: 1, such as "Rope"/);
+  await shop.run(hide("Rope"), addItem("Later"), hide("Later"));
+  assert.match((await shop.restore(moment)).restoreOutput, /visible again: 1, such as "Rope"/);
 });

@@ -1,32 +1,33 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
+import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
 import { activeHolds } from "../../app/reserved-stock.ts";
 import { type Command, latestRules, type Reply } from "../../app/schema.ts";
 import { importRow } from "../../features/imports/import-rows.ts";
 import { areOffersPaused } from "../../features/waiting-lists/pause.ts";
-import { entriesTable } from "../../features/waiting-lists/tables.ts";
+import { waitingListTable } from "../../features/waiting-lists/tables.ts";
 import { present } from "../../lib/assert.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { longTest } from "../../lib/depth.test-support.ts";
-import { stocksOf } from "../../market/items/item-stock.ts";
+import { stockByLocation } from "../../market/items/item-stock.ts";
 import { rowsOf } from "../../market/state/market.ts";
 import { ArchivedShop } from "./archived-shop.test-support.ts";
 
-let keys = 0;
+let nextIdempotencyKey = 0;
 const command = (kind: Command["kind"], fields: object) =>
-  ({ kind, id: underKey(keys++), ...fields }) as Command;
+  ({ kind, id: idempotencyKeyId(nextIdempotencyKey++), ...fields }) as Command;
 const item = { kind: "name", name: "Lamp" } as const;
-const terms = { requiresShipping: true } as const;
-const withId = (id: number) => ({ hold: [id, 0, 0, 0] });
-const limits = { ticks: 600, ticksMax: 600, unitsMax: 99 };
+const shippingTerms = { requiresShipping: true } as const;
+const holdIdField = (id: number) => ({ hold: [id, 0, 0, 0] });
+const holdLimits = { ticks: 600, ticksMax: 600, unitsMax: 99 };
 const hold = (id: number, quantity: number, name = "Lamp") =>
-  command("hold", { ...withId(id), ...limits, shape: "single", lines: [named(name, quantity)] });
-const wait = (id: number, quantity: number) =>
-  command("join-waiting-list", { ...withId(id), item, quantity, customer: `c${id}`, ticks: 600 });
-const confirm = (id: number) => command("confirm-hold", withId(id));
-const release = (id: number) => command("release-hold", withId(id));
-const buy = (quantity: number, name = "Lamp") => order(underKey(keys++), "buy", named(name, quantity));
+  command("hold", { ...holdIdField(id), ...holdLimits, shape: "single", lines: [named(name, quantity)] });
+const joinWaitingList = (id: number, quantity: number) =>
+  command("join-waiting-list", { ...holdIdField(id), item, quantity, customer: `c${id}`, ticks: 600 });
+const confirm = (id: number) => command("confirm-hold", holdIdField(id));
+const release = (id: number) => command("release-hold", holdIdField(id));
+const buy = (quantity: number, name = "Lamp") =>
+  order(idempotencyKeyId(nextIdempotencyKey++), "buy", named(name, quantity));
 const ship = (order: number, fields = {}) => command("fulfill", { order, ...fields });
 const cancel = (order: number) => command("cancel", { order });
 const deliver = (delta: number) => command("edit-item", { item, delta });
@@ -36,7 +37,10 @@ const move = (quantity: number, from: string, to: string) =>
 
 function importVases(): readonly [stage: Command, commit: Command, apply: Command] {
   const rows = new ByteWriter();
-  importRow.write(rows, { kind: "add-item", item: { name: "Vase", priceMinor: 1, quantity: 5, terms } });
+  importRow.write(rows, {
+    kind: "add-item",
+    item: { name: "Vase", priceMinor: 1, quantity: 5, terms: shippingTerms },
+  });
   const about = { import: [9, 9, 9, 9] };
   return [
     command("stage-import", { ...about, part: 0, rows: rows.finish() }),
@@ -45,22 +49,27 @@ function importVases(): readonly [stage: Command, commit: Command, apply: Comman
   ];
 }
 
-async function accept(shop: ArchivedShop, ...commands: Command[]): Promise<void> {
+async function runWithoutRefusals(shop: ArchivedShop, ...commands: Command[]): Promise<void> {
   const refusals = (await shop.run(...commands)).filter(({ kind }) => kind === "refused");
   assert.deepEqual(refusals, []);
 }
 
 /** Creates a shop with ten lamps, and runs the commands. */
-async function shopAfter(t: TestContext, ...commands: Command[]): Promise<ArchivedShop> {
+async function createShopAndRun(t: TestContext, ...commands: Command[]): Promise<ArchivedShop> {
   const shop = await ArchivedShop.create(t, latestRules);
-  await accept(shop, command("edit-item", { item, terms }), ...commands);
+  await runWithoutRefusals(shop, command("edit-item", { item, terms: shippingTerms }), ...commands);
   return shop;
 }
 
-async function rewound(t: TestContext, kept: Command[], dropped: Command[], ...undo: string[]) {
-  const shop = await shopAfter(t, ...kept);
+async function restoreDroppingCommands(
+  t: TestContext,
+  kept: Command[],
+  dropped: Command[],
+  ...undo: string[]
+) {
+  const shop = await createShopAndRun(t, ...kept);
   const moment = Date.now();
-  await accept(shop, ...dropped);
+  await runWithoutRefusals(shop, ...dropped);
   const restored = await shop.restore(moment, ...undo);
   assert.deepEqual((await restored.state.store.digest()).problems, []);
   assert.equal(areOffersPaused(restored.state.market), false);
@@ -68,14 +77,14 @@ async function rewound(t: TestContext, kept: Command[], dropped: Command[], ...u
 }
 
 /** Summarizes an item's available units at each location, the active holds, and the customers on the waiting list. */
-function stock({ state: { market } }: ArchivedShop, name = "Lamp"): string {
-  const free = stocksOf(present(findItem(market, { kind: "name", name }), name)).filter(
+function summarizeStock({ state: { market } }: ArchivedShop, name = "Lamp"): string {
+  const free = stockByLocation(present(findItem(market, { kind: "name", name }), name)).filter(
     (at) => at.quantity > 0,
   );
   return [
     ...free.map(({ quantity, location }) => `${quantity} at ${location}`),
     ...Array.from(activeHolds(market).values(), ({ hold }) => `hold ${hold[0]}`),
-    ...rowsOf(market, entriesTable)
+    ...rowsOf(market, waitingListTable)
       .all()
       .map(({ customer }) => `${customer} waits`),
   ].join(", ");
@@ -83,71 +92,87 @@ function stock({ state: { market } }: ArchivedShop, name = "Lamp"): string {
 
 test("a restore ends a hold whose units were shipped after the restore point, even if enough other units are in stock", async (t) => {
   const oneUnit = { lines: [{ line: 0, quantity: 1 }] };
-  const restored = await rewound(t, [hold(1, 3), hold(2, 2)], [confirm(1), confirm(2), ship(0, oneUnit)]);
-  assert.equal(stock(restored), "7 at default, hold 2");
-  assert.match(restored.said, /released +holds whose units were shipped \(1\)/);
-  assert.throws(() => restored.file("archive-notes/warnings/not-carried.json"), /ENOENT/);
+  const restored = await restoreDroppingCommands(
+    t,
+    [hold(1, 3), hold(2, 2)],
+    [confirm(1), confirm(2), ship(0, oneUnit)],
+  );
+  assert.equal(summarizeStock(restored), "7 at default, hold 2");
+  assert.match(restored.restoreOutput, /released +holds whose units were shipped \(1\)/);
+  assert.throws(() => restored.readRestoredFile("archive-notes/warnings/not-carried.json"), /ENOENT/);
 });
 
 longTest(
   "to deduct shipped units after a restore, holds that the buyer later gave up are ended first, including holds on bundles",
   async (t) => {
     const pair = { name: "Pair", priceMinor: 1, quantity: 0, hasNoStock: true, uses: [{ item, units: 2 }] };
-    const restored = await rewound(
+    const restored = await restoreDroppingCommands(
       t,
       [command("add-item", { item: pair }), hold(1, 2, "Pair"), hold(2, 3), hold(3, 3)],
       [release(1), confirm(2), cancel(0), buy(3, "Pair"), ship(1)],
     );
-    assert.equal(stock(restored), "1 at default, hold 3");
+    assert.equal(summarizeStock(restored), "1 at default, hold 3");
   },
 );
 
 longTest(
   "after a restore, units shipped later are not offered to the waiting list, and the customer who received them leaves the list",
   async (t) => {
-    const restored = await rewound(
+    const restored = await restoreDroppingCommands(
       t,
-      [buy(5), hold(1, 5), wait(2, 5), wait(3, 5)],
+      [buy(5), hold(1, 5), joinWaitingList(2, 5), joinWaitingList(3, 5)],
       [cancel(0), confirm(1), confirm(2), ship(1), ship(2)],
     );
-    assert.equal(stock(restored), "c3 waits");
+    assert.equal(summarizeStock(restored), "c3 waits");
   },
 );
 
 longTest(
   "if a restore must withdraw a waiting-list offer to deduct shipped units, the customer keeps their place on the list",
   async (t) => {
-    const restored = await rewound(t, [hold(1, 10), wait(2, 1), deliver(1)], [deliver(50), buy(1), ship(0)]);
-    assert.equal(stock(restored), "hold 1, c2 waits");
-    assert.match(restored.file("to-check.jsonl"), /"order":0.*written-off-elsewhere/);
+    const restored = await restoreDroppingCommands(
+      t,
+      [hold(1, 10), joinWaitingList(2, 1), deliver(1)],
+      [deliver(50), buy(1), ship(0)],
+    );
+    assert.equal(summarizeStock(restored), "hold 1, c2 waits");
+    assert.match(restored.readRestoredFile("to-check.jsonl"), /"order":0.*written-off-elsewhere/);
   },
 );
 
 longTest(
   "if a restore drops a stock transfer, units shipped from its destination are deducted at its source location",
   async (t) => {
-    const restored = await rewound(
+    const restored = await restoreDroppingCommands(
       t,
       [addLocation("cellar", false), move(6, "default", "cellar")],
       [addLocation("south", true), move(2, "cellar", "south"), buy(2), ship(0, { location: "south" })],
     );
-    assert.equal(stock(restored), "4 at default, 4 at cellar");
+    assert.equal(summarizeStock(restored), "4 at default, 4 at cellar");
   },
 );
 
 longTest("restore --undo keeps an order cancelled if its units were shipped to another buyer", async (t) => {
   const kept = [buy(4), buy(4), hold(1, 2)];
-  const restored = await rewound(t, kept, [cancel(0), cancel(1), buy(3), ship(2)], "cancellations");
-  assert.equal(stock(restored), "1 at default, hold 1");
-  assert.match(restored.said, /despite --undo.*: 1, such as order 0/);
-  assert.match(restored.file("not-carried.jsonl"), /^.*"order":1.*"undone"}\n$/);
+  const restored = await restoreDroppingCommands(
+    t,
+    kept,
+    [cancel(0), cancel(1), buy(3), ship(2)],
+    "cancellations",
+  );
+  assert.equal(summarizeStock(restored), "1 at default, hold 1");
+  assert.match(restored.restoreOutput, /despite --undo.*: 1, such as order 0/);
+  assert.match(restored.readRestoredFile("not-carried.jsonl"), /^.*"order":1.*"undone"}\n$/);
 });
 
 longTest(
   "a restore deducts shipped units even if an item import was only half uploaded at the restore point",
   async (t) => {
     const [stage, ...others] = importVases();
-    assert.equal(stock(await rewound(t, [stage], [...others, buy(3), ship(0)])), "7 at default");
+    assert.equal(
+      summarizeStock(await restoreDroppingCommands(t, [stage], [...others, buy(3), ship(0)])),
+      "7 at default",
+    );
   },
 );
 
@@ -155,29 +180,32 @@ longTest(
   "an item import that was committed but not yet applied at the restore point does not put shipped units back in stock",
   async (t) => {
     const [stage, commit, apply] = importVases();
-    const restored = await rewound(t, [stage, commit], [apply, buy(3, "Vase"), ship(0)]);
-    assert.equal(stock(restored, "Vase"), "2 at default");
+    const restored = await restoreDroppingCommands(t, [stage, commit], [apply, buy(3, "Vase"), ship(0)]);
+    assert.equal(summarizeStock(restored, "Vase"), "2 at default");
   },
 );
 
 longTest(
   "a restore deducts units that another restored market shipped for a cancelled order, but counts a shipment recorded in both only once",
   async (t) => {
-    const shop = await shopAfter(t, buy(3), buy(2));
+    const shop = await createShopAndRun(t, buy(3), buy(2));
     const other = await shop.restore();
-    await accept(shop, cancel(0), ship(1, { tracking: "DHL 1" }), hold(1, 8));
-    await accept(other, ship(0), ship(1, { tracking: "DHL 1" }));
+    await runWithoutRefusals(shop, cancel(0), ship(1, { tracking: "DHL 1" }), hold(1, 8));
+    await runWithoutRefusals(other, ship(0), ship(1, { tracking: "DHL 1" }));
     const restored = await shop.restore();
     await restored.run(tick);
-    assert.deepEqual([stock(restored), stock(await restored.restore())], ["5 at default", "5 at default"]);
+    assert.deepEqual(
+      [summarizeStock(restored), summarizeStock(await restored.restore())],
+      ["5 at default", "5 at default"],
+    );
   },
 );
 
 const settle = (id: number, reference = "paid") =>
-  command("settle-hold", { ...withId(id), reference, searched: Number.MAX_SAFE_INTEGER, recorded: 0 });
+  command("settle-hold", { ...holdIdField(id), reference, searched: Number.MAX_SAFE_INTEGER, recorded: 0 });
 
 /** Returns each command's reply kind or refusal reason, including replies that are replayed for an idempotency key. */
-async function answers(shop: ArchivedShop, ...commands: Command[]): Promise<string> {
+async function runForOutcomes(shop: ArchivedShop, ...commands: Command[]): Promise<string> {
   const text = (reply: Reply): string => {
     if (reply.kind === "replayed" && reply.answer.outcome.kind === "reply")
       return text(reply.answer.outcome.reply as Reply);
@@ -190,28 +218,38 @@ async function answers(shop: ArchivedShop, ...commands: Command[]): Promise<stri
 
 test("repeating the payment for a shipped order that a restore dropped causes neither a refund nor a new order", async (t) => {
   const payments = () => [settle(1), settle(2), settle(3), settle(4)];
-  const restored = await rewound(
+  const restored = await restoreDroppingCommands(
     t,
     [hold(1, 6), hold(2, 1), release(2), hold(4, 1)],
     [hold(3, 1), ...payments(), settle(1, "twice"), settle(3, "twice"), ship(0), ship(1), ship(2)],
   );
   const shipped = "shipped 0, shipped 1, shipped 2";
   for (const shop of [await restored.restore(), restored]) {
-    assert.equal(await answers(shop, ...payments()), `${shipped}, placed`);
-    assert.equal(await answers(shop, confirm(1), confirm(2), confirm(3)), shipped);
-    assert.equal(await answers(shop, settle(1, "twice"), settle(3, "twice")), "refund-due, refund-due");
-    assert.equal(stock(shop), "1 at default");
+    assert.equal(await runForOutcomes(shop, ...payments()), `${shipped}, placed`);
+    assert.equal(await runForOutcomes(shop, confirm(1), confirm(2), confirm(3)), shipped);
+    assert.equal(
+      await runForOutcomes(shop, settle(1, "twice"), settle(3, "twice")),
+      "refund-due, refund-due",
+    );
+    assert.equal(summarizeStock(shop), "1 at default");
   }
 });
 
 longTest(
   "retrying an order that a restore dropped is refused if it was shipped, unless the shipment was cancelled or undone",
   async (t) => {
-    const vase = command("add-item", { item: { name: "Vase", priceMinor: 1, quantity: 1, terms } });
+    const vase = command("add-item", {
+      item: { name: "Vase", priceMinor: 1, quantity: 1, terms: shippingTerms },
+    });
     const orders = [buy(1), buy(1, "Vase"), buy(1), buy(1), buy(1)];
     const recall = command("cancel-fulfillment", { order: 2, fulfillment: 1 });
-    const restored = await rewound(t, [], [vase, ...orders, ship(1), ship(0), ship(2), recall, ship(3)], "3");
-    assert.equal(await answers(restored, ...orders), "shipped 0, shipped 1, placed, placed, placed");
+    const restored = await restoreDroppingCommands(
+      t,
+      [],
+      [vase, ...orders, ship(1), ship(0), ship(2), recall, ship(3)],
+      "3",
+    );
+    assert.equal(await runForOutcomes(restored, ...orders), "shipped 0, shipped 1, placed, placed, placed");
   },
 );
 
@@ -229,9 +267,9 @@ longTest(
       }),
     );
     const parcels = [2, 4, 5, 8, 6].map((number) => ship(number));
-    const restored = await rewound(t, orders.slice(0, 1), [...orders.slice(1), ...parcels]);
+    const restored = await restoreDroppingCommands(t, orders.slice(0, 1), [...orders.slice(1), ...parcels]);
     assert.equal(
-      await answers(restored, ...orders),
+      await runForOutcomes(restored, ...orders),
       "replayed, placed, shipped 2, placed, shipped 4, shipped 5, shipped 6, placed, shipped 8",
     );
   },
@@ -240,14 +278,17 @@ longTest(
 longTest(
   "after a restore, cancelling an order without restocking, as the warning advises, keeps units that another market shipped off sale",
   async (t) => {
-    const shop = await shopAfter(t, hold(1, 10));
+    const shop = await createShopAndRun(t, hold(1, 10));
     const other = await shop.restore();
-    await accept(shop, settle(1));
-    await accept(other, settle(1), ship(0));
+    await runWithoutRefusals(shop, settle(1));
+    await runWithoutRefusals(other, settle(1), ship(0));
     const restored = await shop.restore();
-    assert.equal(await answers(restored, settle(1)), "ordered-before");
-    assert.match(restored.file("archive-notes/warnings/not-carried.json"), /cancel it with .*restock.*false/);
-    await accept(restored, command("cancel", { order: 0, writeOff: true }));
-    assert.equal(stock(restored), "");
+    assert.equal(await runForOutcomes(restored, settle(1)), "ordered-before");
+    assert.match(
+      restored.readRestoredFile("archive-notes/warnings/not-carried.json"),
+      /cancel it with .*restock.*false/,
+    );
+    await runWithoutRefusals(restored, command("cancel", { order: 0, writeOff: true }));
+    assert.equal(summarizeStock(restored), "");
   },
 );

@@ -1,8 +1,8 @@
 /** `up --office`: prints the address of the back office, and the key with which the owner of a new shop signs in. */
 
-import { shellWord } from "../../lib/shell-word.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
-import { invocationOf } from "../arguments/invocation.ts";
+import { commandToType } from "../arguments/invocation.ts";
 import type { UpOutput } from "./up-output.ts";
 
 /**
@@ -17,10 +17,10 @@ async function addFirstKey(data: string): Promise<string | undefined> {
 }
 
 export async function announceOffice(url: string, data: string, output: UpOutput): Promise<void> {
-  const command = `\`${invocationOf("key", process.env)} add NAME --scope admin --data ${shellWord(data)}\``;
+  const command = `\`${commandToType("key", process.env)} add NAME --scope admin --data ${quoteForShell(data)}\``;
   output.announce("office", `office      ${url}/office`, { message: `back office: ${url}/office` });
   // Do not create an API key if its secret would end up in collected JSON logs, or if the log level would hide it.
-  if (output.isJson || !output.shows("info")) return;
+  if (output.isJson || !output.showsLevel("info")) return;
   try {
     const secret = await addFirstKey(data);
     const text = secret

@@ -1,6 +1,6 @@
 /** Prints the progress of `up`: the market's layout, warnings, and its addresses once it is ready. */
 
-import type { SettingInForce } from "../../lib/command-line/setting.ts";
+import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import { poll } from "../../lib/waiting.ts";
 import { servedConnectionsMax } from "../../processes/frontend/connections/client-connections.ts";
@@ -15,9 +15,9 @@ import type { UpOutput } from "./up-output.ts";
 
 /** If the start takes longer than this, `up` lists the processes that are not ready yet. */
 const slowStartMs = 5_000;
-const leaderWait = { withinMs: 5_000, everyMs: 10 };
+const leaderPolling = { withinMs: 5_000, everyMs: 10 };
 
-const courseWarning =
+const courseProtocolWarning =
   "\n*** UNSAFE, for teaching: --log course runs the protocol of published course systems. ***\n" +
   "When a process dies or pauses at the wrong moment, it loses confirmed orders, executes orders twice, takes stock\n" +
   "without an order, gives two orders the same number and shows stale items. Try it with `kill leader` and\n" +
@@ -90,7 +90,7 @@ export function startWarnings(
   { file: { market, host } }: RunningSystem["cluster"],
   directory: string,
   flags: FlagsOf<"up">,
-  settings: readonly SettingInForce[],
+  settings: readonly EffectiveSetting[],
 ) {
   const hasConfig = settings.some((setting) => setting.name === "config" && setting.value !== null);
   const name = flags["host-name"];
@@ -99,17 +99,17 @@ export function startWarnings(
     flags.dialect && missingItemsWarning(flags.dialect, market),
     problem && `Warning for the data directory: ${problem} (see docs/operations.md).`,
     hasConfig ? undefined : unusedSettingsWarning(directory),
-    flags.log.engine === "course" ? courseWarning : undefined,
+    flags.log.engine === "course" ? courseProtocolWarning : undefined,
     host !== undefined && name !== undefined && name !== host.name
       ? `--host-name ${name} has no effect: this data directory was created for the host ${host.name}.`
       : undefined,
   ].filter((warning) => warning !== undefined);
 }
 
-/** Waits until a replica leads, so that orders can be placed, or until `leaderWait` is over. */
+/** Waits until a replica leads, so that orders can be placed, or until `leaderPolling` is over. */
 async function waitForLeader({ supervisor }: RunningSystem, output: UpOutput): Promise<void> {
   const { leader } = await poll(
-    leaderWait,
+    leaderPolling,
     () => supervisor.statusOfAllHosts(),
     (cluster) => cluster.leader !== null,
   );

@@ -2,14 +2,14 @@
 import { relative, resolve } from "node:path";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { ArchiveConfig } from "../../protocol/archive.ts";
-import { bucketOf, isUrl } from "../../storage/archive/objects/location.ts";
+import { isUrl, parseBucket } from "../../storage/archive/objects/location.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
 /**
  * Builds the archive configuration from the flags of `up`. Throws `CommandFailure` for flags that can never work. It
  * does not check that the archive is reachable, because the market may start without it.
  */
-export function archiveConfigOf(flags: FlagsOf<"up">): ArchiveConfig | undefined {
+export function archiveConfigFromFlags(flags: FlagsOf<"up">): ArchiveConfig | undefined {
   const { archive, "archive-keep": keepDays } = flags;
   if (archive === undefined && flags["auto-restore"])
     throw usageFailure("--auto-restore needs --archive.", "Name the archive, or leave --auto-restore out.");
@@ -17,7 +17,7 @@ export function archiveConfigOf(flags: FlagsOf<"up">): ArchiveConfig | undefined
   if (flags.log.engine === "course") throw usageFailure("--log course has no archive; leave --archive out.");
   const data = resolve(flags.data);
   if (isUrl(archive)) {
-    bucketOf(archive, process.env);
+    parseBucket(archive, process.env);
     return { location: archive, keepDays, data };
   }
   const location = resolve(archive);

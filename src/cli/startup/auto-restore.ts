@@ -2,28 +2,31 @@
 
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
-import { shellWord } from "../../lib/shell-word.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { poll } from "../../lib/waiting.ts";
 import { refuseInterruptedRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
-import { ignoredThrough } from "../../storage/archive/comparison/ignored.ts";
+import { lastIgnoredIndex } from "../../storage/archive/comparison/ignored.ts";
 import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
 import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import { listSegments } from "../../storage/archive/objects/segment.ts";
-import { successorOf, summaryIfNamed } from "../../storage/archive/restore/earlier-markets.ts";
+import {
+  findSuccessorMarket,
+  summarizeIfNameMatches,
+} from "../../storage/archive/restore/earlier-markets.ts";
 import { readCurrentMetadata } from "../../storage/archive/restore/find-market.ts";
 import {
+  formatMarketList,
+  listMarketFolders,
   type MarketFolder,
   type MarketSummary,
-  marketFolders,
-  marketLines,
 } from "../../storage/archive/restore/market-summary.ts";
 import {
-  forgetNotes,
-  notesIn,
+  deleteArchiveNotes,
+  openArchiveNotes,
   raiseWarning,
-  standingWarnings,
+  readStandingWarnings,
 } from "../../storage/archive/shipping/local-notes.ts";
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
 import { RestoreProgress } from "../restore/restore-progress.ts";
@@ -42,23 +45,25 @@ export async function autoRestore(
   say: (text: string) => void,
 ): Promise<void> {
   const { data } = start;
-  const notes = notesIn(data);
+  const notes = openArchiveNotes(data);
   // Repeat only an automatic restore: one that an operator began may have used another source or point in time.
-  const wasAutomatic = [...(await standingWarnings(notes)).keys()].some((key) => key.includes(warningName));
+  const wasAutomatic = [...(await readStandingWarnings(notes)).keys()].some((key) =>
+    key.includes(warningName),
+  );
   if (!wasAutomatic) refuseInterruptedRestore(data);
   const progress = new RestoreProgress(say);
   try {
-    const { markets, ignoredIds } = await archivedMarkets(start);
+    const { markets, ignoredIds } = await listArchivedMarkets(start);
     const market = await chooseMarketToRestore(start, markets);
     const { location, lastMs = 0 } = market;
     say(`${data} has no market: restoring ${location}`);
     progress.begin(
       `waiting until the archive has been unchanged for ${archiveWriteIntervalMsMax / 1_000} s, in case its market still runs`,
     );
-    await requireStopped(market);
+    await requireArchivedMarketStopped(market);
     const output = { say, print: (text: string) => say(text.trimEnd()), progress };
     const source = await openSource(location, { data, until: undefined, undo: ignoredIds }, output);
-    if (!wasAutomatic) await forgetNotes(data);
+    if (!wasAutomatic) await deleteArchiveNotes(data);
     await raiseWarning(notes, warningName, {
       title: "was restored automatically",
       meaning: `The data directory was empty, and ${location} ended at ${isoTime(lastMs)}. Later orders are lost, and their units and numbers are given out again.`,
@@ -89,17 +94,20 @@ interface ArchivedMarkets {
   readonly ignoredIds: readonly string[];
 }
 
-async function archivedMarkets({ location, name, ignored }: StartContext): Promise<ArchivedMarkets> {
+async function listArchivedMarkets({ location, name, ignored }: StartContext): Promise<ArchivedMarkets> {
   const markets: MarketSummary[] = [];
   const ignoredIds: string[] = [];
-  for (const folder of await marketFolders(openArchive(location, process.env, restoreRetries), location)) {
+  for (const folder of await listMarketFolders(
+    openArchive(location, process.env, restoreRetries),
+    location,
+  )) {
     if (await isIgnored(folder, ignored)) {
       // Skip a market that is stored at the archive's root. It has no folder named after its id, and a restore never
       // re-applies changes from it anyway.
       if (folder.location !== location) ignoredIds.push(folder.id);
       continue;
     }
-    const market = await summaryIfNamed(folder, name);
+    const market = await summarizeIfNameMatches(folder, name);
     if (market !== undefined) markets.push(market);
   }
   return { markets, ignoredIds };
@@ -107,7 +115,7 @@ async function archivedMarkets({ location, name, ignored }: StartContext): Promi
 
 async function isIgnored({ id, objects }: MarketFolder, ignored: readonly string[]): Promise<boolean> {
   if (ignored.includes(id)) return true;
-  const exempt = ignoredThrough(ignored, id);
+  const exempt = lastIgnoredIndex(ignored, id);
   return exempt > 0 && lastArchivedIndex(await listArchiveEnd(objects, exempt)) <= exempt;
 }
 
@@ -121,21 +129,21 @@ async function chooseMarketToRestore(
       "Check --market, and that both volumes are mounted. For the market's first start, leave --auto-restore out.",
     );
   }
-  const market = successorOf(markets);
+  const market = findSuccessorMarket(markets);
   if (market === undefined) {
     throw usageFailure(
-      `--auto-restore cannot tell which of these markets is the current one:\n${marketLines(markets)}`,
-      `Run \`bazaar restore FOLDER --data ${shellWord(data)}\`, or add --ignore-archived ID for each of the others.`,
+      `--auto-restore cannot tell which of these markets is the current one:\n${formatMarketList(markets)}`,
+      `Run \`bazaar restore FOLDER --data ${quoteForShell(data)}\`, or add --ignore-archived ID for each of the others.`,
     );
   }
   if ((await readCurrentMetadata(market.objects)) !== undefined) return market;
   throw usageFailure(
     `${market.location}/market.json is missing or damaged, so the market's token is unknown.`,
-    `Run \`bazaar restore ${shellWord(market.location)} --data ${shellWord(data)}\`, and start with BAZAAR_TOKEN if it had one.`,
+    `Run \`bazaar restore ${quoteForShell(market.location)} --data ${quoteForShell(data)}\`, and start with BAZAAR_TOKEN if it had one.`,
   );
 }
 
-async function requireStopped({ objects, location, lastMs = 0 }: MarketSummary): Promise<void> {
+async function requireArchivedMarketStopped({ objects, location, lastMs = 0 }: MarketSummary): Promise<void> {
   const withinMs = Math.min(archiveWriteIntervalMsMax, lastMs + archiveWriteIntervalMsMax - Date.now());
   if (withinMs <= 0) return;
   const end = (await listSegments(objects, 0, true)).at(-1)?.last ?? 0;

@@ -9,12 +9,12 @@ import {
 import type { Deployment } from "../../protocol/recovery-advice.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import {
-  causesOf,
-  compactedThrough,
   type DatabaseLoss,
-  databaseLoss,
+  findDatabaseLoss,
+  findTotalLoss,
+  formatLossCauses,
   lossAdvice,
-  totalLoss,
+  readLastCompactedIndex,
 } from "../../storage/backup/lost-database.ts";
 import { StoreDamage } from "../../storage/sqlite/file/damage.ts";
 
@@ -29,8 +29,8 @@ const embeddedLogReplicas = (data: string): readonly ReplicaFiles[] =>
 
 /** If the market has no usable database, returns the cause and the commands that recover it. The market may be running. */
 export async function lostDatabaseAdvice(market: Deployment): Promise<string | undefined> {
-  const losses = await totalLoss(embeddedLogReplicas(market.data), ({ directory }) =>
-    databaseLoss(directory),
+  const losses = await findTotalLoss(embeddedLogReplicas(market.data), ({ directory }) =>
+    findDatabaseLoss(directory),
   );
   return losses && lossAdvice(losses, market);
 }
@@ -40,17 +40,17 @@ export async function lostDatabaseAdvice(market: Deployment): Promise<string | u
  * is set, and otherwise throws `CommandFailure`. Call it with the data directory locked, before any replica runs.
  */
 export async function requireDatabase(market: Deployment, autoRestores: boolean, warn: Warn): Promise<void> {
-  const losses = await totalLoss(
+  const losses = await findTotalLoss(
     embeddedLogReplicas(market.data),
     async (files) =>
-      (await databaseLoss(files.directory)) ??
+      (await findDatabaseLoss(files.directory)) ??
       (autoRestores ? await detectDamageOnOpen(files, warn) : undefined),
   );
   if (losses === undefined) return;
   if (!autoRestores) throw new CommandFailure(exitCodes.failure, lossAdvice(losses, market));
   const archive = present(market.archive, "the archive of --auto-restore");
-  warn(`${causesOf(losses)}\nRebuilding the database from ${archive} and the log. Check the disk.`);
-  await rebuild(archive, market, warn);
+  warn(`${formatLossCauses(losses)}\nRebuilding the database from ${archive} and the log. Check the disk.`);
+  await rebuildFromArchive(archive, market, warn);
 }
 
 /** Detects database damage before the replica starts, so that this run of `up` can repair it. */
@@ -58,7 +58,7 @@ async function detectDamageOnOpen(
   { directory, identity }: ReplicaFiles,
   warn: Warn,
 ): Promise<DatabaseLoss | undefined> {
-  if ((await compactedThrough(directory)) === 0) return undefined;
+  if ((await readLastCompactedIndex(directory)) === 0) return undefined;
   const { openSqliteStore } = await import("../../storage/sqlite/open-sqlite-store.ts");
   try {
     const { store } = await openSqliteStore({
@@ -78,7 +78,7 @@ async function detectDamageOnOpen(
   }
 }
 
-async function rebuild(archive: string, market: Deployment, say: Warn): Promise<void> {
+async function rebuildFromArchive(archive: string, market: Deployment, say: Warn): Promise<void> {
   const { rebuildDatabases } = await import("../restore/rebuild-database.ts");
   const progress = new (await import("../restore/restore-progress.ts")).RestoreProgress(say);
   try {

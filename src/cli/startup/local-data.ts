@@ -20,7 +20,7 @@ import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-o
  * How long to watch the external log engine for signs of a leader. While any host runs, a leader writes to the engine
  * within this time, even across a failover.
  */
-const leaderWait = { withinMs: 3_000, everyMs: 150 };
+const leaderPolling = { withinMs: 3_000, everyMs: 150 };
 
 /**
  * Calls `use` with the logs and databases of this host's replicas. Does nothing if the external log engine lacks the
@@ -33,7 +33,7 @@ export async function withLocalData(
   use: (data: LocalData) => Promise<void>,
 ): Promise<void> {
   const { cluster, market, restorations = [] } = file;
-  const record = engineUrl === undefined ? undefined : await readRecord(engineUrl);
+  const record = engineUrl === undefined ? undefined : await readEngineLogRecord(engineUrl);
   if (engineUrl !== undefined && (record === undefined || isOtherMarketsLog(record, cluster))) return;
   const sharedLog = engineUrl === undefined ? undefined : engineLogReader(engineUrl);
   const own = replicasOf(file).map(({ id }) => {
@@ -80,10 +80,13 @@ function openDatabase(directory: string): ReadOnlyView | undefined {
   return undefined;
 }
 
-async function readRecord(url: string): Promise<LogRecord | undefined> {
+async function readEngineLogRecord(url: string): Promise<LogRecord | undefined> {
   const { withEngine } = await import("../../processes/supervisor/hosts/shared-market.ts");
   return await withEngine(url, (engine) => engine.read());
 }
 
 const hasLeader = (url: string, before: LogRecord | undefined): Promise<true | undefined> =>
-  poll(leaderWait, async () => (await readRecord(url))?.sequence !== before?.sequence || undefined);
+  poll(
+    leaderPolling,
+    async () => (await readEngineLogRecord(url))?.sequence !== before?.sequence || undefined,
+  );

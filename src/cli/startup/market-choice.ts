@@ -19,7 +19,7 @@ import type { StoredMarket } from "./market-comparison.ts";
  * The type of the json-file module. It is imported only when `--market` names a file, so that other starts do not load
  * the JSON parser.
  */
-type JsonFile = typeof jsonFile;
+type JsonFileModule = typeof jsonFile;
 
 const shownProblemsMax = 50;
 
@@ -30,9 +30,9 @@ const chunkBytes = 1024 * 1024;
  * Market files smaller than this are compared with the stored market in the main thread, which is faster than starting
  * a worker.
  */
-const threadBytesMin = 1024 * 1024;
+const workerThreadBytesMin = 1024 * 1024;
 
-async function readBytes(path: string): Promise<Uint8Array> {
+async function readMarketFile(path: string): Promise<Uint8Array> {
   try {
     // Reads at most `marketFileBytesMax` + 1 bytes, because the path may name an endless device such as /dev/zero.
     const bytes = await buffer(
@@ -56,12 +56,12 @@ async function readBytes(path: string): Promise<Uint8Array> {
 }
 
 /**
- * Whether the path is a regular file between `threadBytesMin` and `marketFileBytesMax` in size. Errors are ignored
- * here, because `readBytes` reports them.
+ * Whether the path is a regular file between `workerThreadBytesMin` and `marketFileBytesMax` in size. Errors are ignored
+ * here, because `readMarketFile` reports them.
  */
-async function isLarge(path: string): Promise<boolean> {
+async function isLargeMarketFile(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => undefined);
-  return found?.isFile() === true && found.size >= threadBytesMin && found.size <= marketFileBytesMax;
+  return found?.isFile() === true && found.size >= workerThreadBytesMin && found.size <= marketFileBytesMax;
 }
 
 /**
@@ -80,7 +80,7 @@ async function matchesInThread(stored: StoredMarket, path: string): Promise<bool
   return matches === true;
 }
 
-function parseFile(choice: string, bytes: Uint8Array, json: JsonFile): MarketDefinition {
+function parseMarketFile(choice: string, bytes: Uint8Array, json: JsonFileModule): MarketDefinition {
   const saved = json.decodeTextFile(bytes);
   if (!saved.ok) throw usageFailure(`${choice} ${saved.problem}`);
   const read = json.parseJsonText(saved.text);
@@ -110,14 +110,14 @@ export async function chooseMarket(choice: string, directory?: string): Promise<
   // A damaged cluster.json is ignored here. A later step of `up` reports it.
   const existing = directory === undefined ? undefined : readClusterFile(directory);
   const stored = existing?.kind === "valid" ? existing.file : undefined;
-  const usesThread = stored !== undefined && (await isLarge(choice));
+  const usesThread = stored !== undefined && (await isLargeMarketFile(choice));
   if (usesThread && (await matchesInThread(stored, choice))) return stored.market;
-  const bytes = await readBytes(choice);
+  const bytes = await readMarketFile(choice);
   if (
     stored !== undefined &&
     !usesThread &&
     (await import("./market-comparison.ts")).matchesStoredMarket(stored, bytes)
   )
     return stored.market;
-  return parseFile(choice, bytes, await import("../arguments/json-file.ts"));
+  return parseMarketFile(choice, bytes, await import("../arguments/json-file.ts"));
 }

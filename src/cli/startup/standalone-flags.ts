@@ -1,6 +1,6 @@
 /** What `--standalone` implies for the other flags of `up`. */
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import type { SettingInForce } from "../../lib/command-line/setting.ts";
+import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
 const impliedFlags = { orders: "1", frontends: 1, catalogs: 0 } as const;
@@ -11,8 +11,8 @@ const impliedFlags = { orders: "1", frontends: 1, catalogs: 0 } as const;
  */
 export function applyStandaloneFlags<Flags extends FlagsOf<"up">>(
   flags: Flags,
-  settings: readonly SettingInForce[],
-): { readonly flags: Flags; readonly settings: readonly SettingInForce[] } {
+  settings: readonly EffectiveSetting[],
+): { readonly flags: Flags; readonly settings: readonly EffectiveSetting[] } {
   if (!flags.standalone) return { flags, settings };
   const refuse = (flag: string): never => {
     throw usageFailure(
@@ -25,7 +25,7 @@ export function applyStandaloneFlags<Flags extends FlagsOf<"up">>(
   return {
     flags: { ...flags, ...impliedFlags },
     settings: settings.map((setting) => {
-      const value: SettingInForce["value"] | undefined = Reflect.get(impliedFlags, setting.name);
+      const value: EffectiveSetting["value"] | undefined = Reflect.get(impliedFlags, setting.name);
       if (value === undefined || `${value}` === `${setting.value}`) return setting;
       return setting.source === "default" ? { ...setting, value } : refuse(setting.name);
     }),

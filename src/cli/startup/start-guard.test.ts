@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { MockS3 } from "../../storage/archive/objects/mock-s3.test-support.ts";
-import { notesIn, standingWarnings } from "../../storage/archive/shipping/local-notes.ts";
+import { openArchiveNotes, readStandingWarnings } from "../../storage/archive/shipping/local-notes.ts";
 import { guardStart } from "./start-guard.ts";
 
 /** Creates an empty data directory, and a mock S3 bucket that contains an earlier market's archive. */
-async function begin(t: TestContext) {
+async function setUpArchivedMarket(t: TestContext) {
   const s3 = await MockS3.start();
   const data = mkdtempSync(join(tmpdir(), "bazaar-guard-"));
   const original = process.env;
@@ -24,7 +24,7 @@ async function begin(t: TestContext) {
 }
 
 test("`up` finds an earlier market in the archive and refuses to create a new one, even if S3 answers 503 for a second", async (t) => {
-  const { s3, up } = await begin(t);
+  const { s3, up } = await setUpArchivedMarket(t);
   let firstMs: number | undefined;
   s3.fault = () => {
     firstMs ??= performance.now();
@@ -34,10 +34,10 @@ test("`up` finds an earlier market in the archive and refuses to create a new on
 });
 
 test("if S3 lists an archived market but answers 403 to reads, `up` starts and stores a warning that it could not compare it", async (t) => {
-  const { s3, data, up } = await begin(t);
+  const { s3, data, up } = await setUpArchivedMarket(t);
   s3.fault = ({ method }) =>
     method === "GET" ? { kind: "refused", status: 403, code: "AccessDenied" } : undefined;
   await up();
-  const [warning] = (await standingWarnings(notesIn(data))).values();
+  const [warning] = (await readStandingWarnings(openArchiveNotes(data))).values();
   assert.match(`${warning?.meaning}`, /a{32} cannot be compared: .*403/);
 });

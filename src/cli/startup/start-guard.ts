@@ -7,25 +7,25 @@ import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { systemCode } from "../../lib/failure.ts";
-import { shellWord } from "../../lib/shell-word.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { within } from "../../lib/waiting.ts";
 import type { OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
-import { compareArchive, type Finding } from "../../storage/archive/comparison/compare-archive.ts";
+import { type ComparisonFinding, compareArchive } from "../../storage/archive/comparison/compare-archive.ts";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { readStartNote, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import {
+  describeMissingSales,
   hasCountedSales,
   recordFinding,
-  salesText,
-  warningOf,
+  warningForFinding,
 } from "../../storage/archive/comparison/record-findings.ts";
 import { openArchiveWithTimeout } from "../../storage/archive/objects/impatient-archive.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
-import { marketLines } from "../../storage/archive/restore/market-summary.ts";
+import { formatMarketList } from "../../storage/archive/restore/market-summary.ts";
 import { noFullCopyReason } from "../../storage/archive/restore/replay.ts";
-import { forgetNotes, notesIn } from "../../storage/archive/shipping/local-notes.ts";
+import { deleteArchiveNotes, openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lastArchiveDirectory } from "../../storage/archive/shipping/start-archiver.ts";
 import { withLocalData } from "./local-data.ts";
 
@@ -56,7 +56,7 @@ export async function guardStart(
 ): Promise<void> {
   if (cluster !== undefined)
     return await withLocalData(start, cluster, warn, (data) => checkForMissingSales(start, data, warn));
-  await forgetNotes(start.data);
+  await deleteArchiveNotes(start.data);
   await checkForMissingSales(start, undefined, warn);
 }
 
@@ -66,8 +66,8 @@ async function checkForMissingSales(
   warn: Warn,
 ): Promise<void> {
   const { location, name, ignored } = start;
-  const notes = notesIn(start.data);
-  const compare = async (place: string): Promise<readonly Finding[]> =>
+  const notes = openArchiveNotes(start.data);
+  const compare = async (place: string): Promise<readonly ComparisonFinding[]> =>
     await compareArchive({
       storage: openArchiveWithTimeout(place),
       location: place,
@@ -78,7 +78,8 @@ async function checkForMissingSales(
     });
   const [note, used] = [await readStartNote(notes), await lastArchiveDirectory(start.data)];
   const previous = note?.location ?? used ?? location;
-  const findings = used !== location && (await willBeCreated(location)) ? [] : await compare(location);
+  const findings =
+    used !== location && (await isNewArchiveDirectory(location)) ? [] : await compare(location);
   // A newly configured archive contains no sales yet, so the previous archive is checked one last time.
   const earlier = previous === location ? [] : await compare(previous).catch(ignoreMissingCredentials);
   const missing = [...findings, ...earlier].filter(({ verdict }) =>
@@ -100,13 +101,13 @@ async function checkForMissingSales(
     if (!(error instanceof ArchiveFailure)) throw error;
     // Normally the replicas print these warnings from the stored notes. Storing them failed, so print them here.
     warn(`The comparison with the archive cannot be stored: ${error.message}.`);
-    for (const { title, meaning } of findings.flatMap((finding) => warningOf(finding) ?? []))
+    for (const { title, meaning } of findings.flatMap((finding) => warningForFinding(finding) ?? []))
       warn(`The archive ${title}. ${meaning}`);
   }
 }
 
 /** A market whose archive has moved away from S3 may no longer have S3 credentials in its environment. */
-function ignoreMissingCredentials(error: unknown): readonly Finding[] {
+function ignoreMissingCredentials(error: unknown): readonly ComparisonFinding[] {
   if (error instanceof CommandFailure) return [];
   throw error;
 }
@@ -115,11 +116,11 @@ function ignoreMissingCredentials(error: unknown): readonly Finding[] {
  * Whether the archive is a local directory that does not exist yet, but will be created on first use. That requires its
  * parent directory to exist.
  */
-async function willBeCreated(location: string): Promise<boolean> {
+async function isNewArchiveDirectory(location: string): Promise<boolean> {
   const stateOf = (path: string) =>
     within(
       statTimeoutMs,
-      stat(path).then(() => "exists", systemCode),
+      stat(path).then(() => "exists", systemErrorCode),
     );
   return (
     !isUrl(location) &&
@@ -128,23 +129,23 @@ async function willBeCreated(location: string): Promise<boolean> {
   );
 }
 
-function formatFindings(missing: readonly Finding[]): string {
+function formatFindings(missing: readonly ComparisonFinding[]): string {
   const related = missing.flatMap(({ location, verdict }) =>
-    verdict.kind === "missing" ? `  ${location}  ${salesText(verdict.sales)}` : [],
+    verdict.kind === "missing" ? `  ${location}  ${describeMissingSales(verdict.sales)}` : [],
   );
   const unrelated = missing.flatMap(({ verdict }) => (verdict.kind === "unrelated" ? verdict.summary : []));
-  return [...related, marketLines(unrelated)].join("\n").trimEnd();
+  return [...related, formatMarketList(unrelated)].join("\n").trimEnd();
 }
 
-const restoreSourceOf = ([only, another]: readonly Finding[]): string =>
-  only !== undefined && another === undefined ? shellWord(only.location) : "FOLDER";
+const restoreSourceArgument = ([only, another]: readonly ComparisonFinding[]): string =>
+  only !== undefined && another === undefined ? quoteForShell(only.location) : "FOLDER";
 
-const ignoreFlagsFor = (missing: readonly Finding[]): string =>
+const formatIgnoreArchivedFlags = (missing: readonly ComparisonFinding[]): string =>
   missing
     .map(({ id, end, verdict }) => `--ignore-archived ${id}${verdict.kind === "missing" ? `@${end}` : ""}`)
     .join(" ");
 
-const hasNoCopy = ({ verdict }: Finding): boolean =>
+const lacksFullCopy = ({ verdict }: ComparisonFinding): boolean =>
   (verdict.kind === "missing" && verdict.sales.problem === noFullCopyReason) ||
   (verdict.kind === "unrelated" && verdict.summary.restorations === undefined);
 
@@ -153,19 +154,22 @@ const notRestorableAdvice =
 
 function marketAlreadyArchivedFailure(
   { data, name }: StartContext,
-  missing: readonly Finding[],
+  missing: readonly ComparisonFinding[],
 ): CommandFailure {
   return usageFailure(
     `${data} has no market, but the archive has the market ${JSON.stringify(name)}. A new one would sell its units again, so none was created.\n${formatFindings(missing)}`,
     "If its data is elsewhere, mount that volume or correct --data.",
-    missing.every(hasNoCopy)
+    missing.every(lacksFullCopy)
       ? notRestorableAdvice
-      : `If the data is lost, run \`bazaar restore ${restoreSourceOf(missing)} --data ${shellWord(data)}\`, or start with --auto-restore.`,
-    `To create a new market anyway, add ${ignoreFlagsFor(missing)}.`,
+      : `If the data is lost, run \`bazaar restore ${restoreSourceArgument(missing)} --data ${quoteForShell(data)}\`, or start with --auto-restore.`,
+    `To create a new market anyway, add ${formatIgnoreArchivedFlags(missing)}.`,
   );
 }
 
-function outdatedDataFailure({ data, engineUrl }: StartContext, missing: readonly Finding[]): CommandFailure {
+function outdatedDataFailure(
+  { data, engineUrl }: StartContext,
+  missing: readonly ComparisonFinding[],
+): CommandFailure {
   const onEngine = engineUrl === undefined ? "" : " with --log and a new name on the engine";
   const has = missing.some(({ verdict }) => hasCountedSales(verdict)) ? "has" : "may have";
   const which = missing.length > 1 ? " Name the folder of the market that served your clients last." : "";
@@ -173,10 +177,10 @@ function outdatedDataFailure({ data, engineUrl }: StartContext, missing: readonl
   return usageFailure(
     `The archive ${has} sales that the market in ${data} lacks. It could sell, ship or refund them again, so it was not started.\n${formatFindings(missing)}`,
     "If newer data is elsewhere, mount that volume or correct --data.",
-    missing.every(hasNoCopy)
+    missing.every(lacksFullCopy)
       ? notRestorableAdvice
-      : `Otherwise run \`bazaar restore ${restoreSourceOf(missing)} --data ${shellWord(`${data}-restored`)}\`${onEngine}, and start that directory.${which}`,
-    `To continue without these sales, add ${ignoreFlagsFor(missing)}${newArchive}.`,
+      : `Otherwise run \`bazaar restore ${restoreSourceArgument(missing)} --data ${quoteForShell(`${data}-restored`)}\`${onEngine}, and start that directory.${which}`,
+    `To continue without these sales, add ${formatIgnoreArchivedFlags(missing)}${newArchive}.`,
     "Their units are then on sale again, and new orders may get their numbers.",
   );
 }

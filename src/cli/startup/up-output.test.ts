@@ -8,7 +8,7 @@ import { UpOutput } from "./up-output.ts";
  * Creates an `UpOutput` whose output is captured. `accept` simulates a write to standard output: it returns the number
  * of bytes written, or throws.
  */
-function printing(level: LogLevel, accept = async (bytes: Buffer) => bytes.length) {
+function createCapturedOutput(level: LogLevel, accept = async (bytes: Buffer) => bytes.length) {
   let text = "";
   const output = new UpOutput({ print: "json", "log-level": level, "access-log": true }, async (bytes) => {
     const taken = await accept(bytes);
@@ -16,25 +16,25 @@ function printing(level: LogLevel, accept = async (bytes: Buffer) => bytes.lengt
     return taken;
   });
   const lines = async (): Promise<readonly string[]> => {
-    await output.written();
+    await output.whenFlushed();
     return text.trimEnd().split("\n");
   };
   return { output, lines };
 }
 
-const failure = (code: string): Error => Object.assign(new Error(code), { code });
-const warning = (message: string): TimelineEvent => ({
+const systemError = (code: string): Error => Object.assign(new Error(code), { code });
+const warningEvent = (message: string): TimelineEvent => ({
   at: 1.5,
   process: "order-1",
   event: { kind: "warning", message },
 });
 
 test("`up --print json` prints every access log line, but only this host's events at or above the log level", async () => {
-  const { output, lines } = printing("warn");
+  const { output, lines } = createCapturedOutput("warn");
   output.announce("ready", "ready", {});
   output.event({ at: 1, process: "order-1", event: { kind: "process-started", pid: 1 } }, true);
-  output.event(warning("elsewhere"), false);
-  output.event(warning("two\nlines"), true);
+  output.event(warningEvent("elsewhere"), false);
+  output.event(warningEvent("two\nlines"), true);
   output.requests("request\n", 0);
   assert.deepEqual(await lines(), [
     '{"time":"1970-01-01T00:00:00.001500Z","level":"warn","process":"order-1","event":"warning","message":"two\\nlines"}',
@@ -44,7 +44,7 @@ test("`up --print json` prints every access log line, but only this host's event
 
 test("when standard output stalls, access log lines are dropped before events, and the number of dropped lines is reported", async () => {
   const reads = Promise.withResolvers<void>();
-  const { output, lines } = printing("info", (bytes) => reads.promise.then(() => bytes.length));
+  const { output, lines } = createCapturedOutput("info", (bytes) => reads.promise.then(() => bytes.length));
   for (let i = 0; i < 6; i++) output.requests(`${"x".repeat(1024 * 1024 - 1)}\n`, 0);
   output.requests("", 3);
   output.say("info", "stopping", "stopping");
@@ -57,14 +57,14 @@ test("when standard output stalls, access log lines are dropped before events, a
 
 test("a write to a full pipe is retried without losing lines, and a failed write does not corrupt later lines", async (t) => {
   const emit = t.mock.method(process.stdout, "emit", () => true);
-  const results = [2, failure("EAGAIN"), 4, failure("ENOSPC")];
-  const { output, lines } = printing("info", async (bytes) => {
+  const results = [2, systemError("EAGAIN"), 4, systemError("ENOSPC")];
+  const { output, lines } = createCapturedOutput("info", async (bytes) => {
     const result = results.shift() ?? bytes.length;
     if (result instanceof Error) throw result;
     return result;
   });
   output.requests("one\ntwo\nthree\n", 0);
-  await output.written();
+  await output.whenFlushed();
   emit.mock.restore();
   output.requests("four\n", 0);
   const [one, torn, four, gap = ""] = await lines();

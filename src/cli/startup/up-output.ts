@@ -2,8 +2,8 @@
 
 import { within } from "../../lib/waiting.ts";
 import type { HostOutput } from "../../processes/supervisor/children/process-log.ts";
-import { type LogLevel, logLevels, logLine } from "../../protocol/log-record.ts";
-import { describeEvent, levelOf, type TimelineEvent } from "../../protocol/timeline.ts";
+import { formatLogLine, type LogLevel, logLevels } from "../../protocol/log-record.ts";
+import { describeEvent, eventLogLevel, type TimelineEvent } from "../../protocol/timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { OutputQueue, type OutputTarget, writeStandardOutput } from "../output/output-queue.ts";
 import { WarningDeduplicator } from "../output/warning-deduplicator.ts";
@@ -21,13 +21,13 @@ const debugEvents: ReadonlySet<string> = new Set(["entries-committed", "items-in
  * Formats an event as text. Falls back to the event's kind, because another host may run a newer version with events
  * that are unknown here.
  */
-const textOf = (event: TimelineEvent["event"]): string => describeEvent(event)?.text(event) ?? event.kind;
+const eventText = (event: TimelineEvent["event"]): string => describeEvent(event)?.text(event) ?? event.kind;
 
 /** Returns the notice that `up` prints for an event, or `undefined` if only `watch` shows the event. */
-function noticeOf({ process: name, event }: TimelineEvent): string | undefined {
+function noticeForEvent({ process: name, event }: TimelineEvent): string | undefined {
   switch (event.kind) {
     case "process-exited":
-      return event.wanted ? undefined : `${name} ${textOf(event)}`;
+      return event.wanted ? undefined : `${name} ${eventText(event)}`;
     case "process-failed":
       return `\n*** ${name} FAILED and is not restarted until \`start ${name}\`. ***\n${event.message}\n`;
     case "recovery-started":
@@ -36,14 +36,14 @@ function noticeOf({ process: name, event }: TimelineEvent): string | undefined {
     case "disk-full":
     case "disk-freed":
     case "warning":
-      return `${name}: ${textOf(event)}`;
+      return `${name}: ${eventText(event)}`;
     default:
       return undefined;
   }
 }
 
 const supervisorLogLine = (level: LogLevel, event: string, fields: object): string =>
-  logLine({ at: Date.now(), level, process: "supervisor", event, fields });
+  formatLogLine({ at: Date.now(), level, process: "supervisor", event, fields });
 
 export class UpOutput implements HostOutput {
   readonly isJson: boolean;
@@ -78,7 +78,7 @@ export class UpOutput implements HostOutput {
 
   /** Prints startup information to standard output: `text` for a person, or `fields` for a program. */
   announce(event: string, text: string, fields: object): void {
-    if (!this.shows("info")) return;
+    if (!this.showsLevel("info")) return;
     if (this.isJson) this.#queue.add("event", supervisorLogLine("info", event, fields));
     // Use the access log's queue, because two writers could interleave their lines.
     else if (this.#hasAccessLog) this.#queue.add("event", `${text}\n`);
@@ -87,7 +87,7 @@ export class UpOutput implements HostOutput {
 
   /** Prints a message from `up` itself. In text mode it goes to standard error. */
   say(level: LogLevel, event: string, message: string): void {
-    if (!this.shows(level)) return;
+    if (!this.showsLevel(level)) return;
     if (this.isJson) this.#queue.add("event", supervisorLogLine(level, event, { message: message.trim() }));
     else process.stderr.write(`${message}\n`);
   }
@@ -96,15 +96,16 @@ export class UpOutput implements HostOutput {
   event(timelineEvent: TimelineEvent, isOwn: boolean): void {
     const { at, process: name, event } = timelineEvent;
     const { kind, ...fields } = event;
-    const level = debugEvents.has(kind) ? "debug" : levelOf(event);
-    if (!this.shows(level)) return;
+    const level = debugEvents.has(kind) ? "debug" : eventLogLevel(event);
+    if (!this.showsLevel(level)) return;
     if (this.isJson) {
       if (!isOwn) return;
-      const described = { message: textOf(event), ...fields };
-      this.#queue.add("event", logLine({ at, level, process: name, event: kind, fields: described }));
+      const described = { message: eventText(event), ...fields };
+      this.#queue.add("event", formatLogLine({ at, level, process: name, event: kind, fields: described }));
     } else if (!this.#warnings.isRepeated(timelineEvent)) {
       const notice =
-        noticeOf(timelineEvent) ?? (this.shows("debug") ? `${name}: ${textOf(event)}` : undefined);
+        noticeForEvent(timelineEvent) ??
+        (this.showsLevel("debug") ? `${name}: ${eventText(event)}` : undefined);
       if (notice !== undefined) process.stderr.write(`${notice}\n`);
     }
   }
@@ -118,15 +119,15 @@ export class UpOutput implements HostOutput {
   }
 
   /** Resolves when all queued lines have been written to standard output. */
-  written(): Promise<void> {
-    return this.#queue.written();
+  whenFlushed(): Promise<void> {
+    return this.#queue.whenFlushed();
   }
 
   async close(): Promise<void> {
-    await within(closeTimeoutMs, this.written());
+    await within(closeTimeoutMs, this.whenFlushed());
   }
 
-  shows(level: LogLevel): boolean {
+  showsLevel(level: LogLevel): boolean {
     return logLevels.indexOf(level) >= logLevels.indexOf(this.#level);
   }
 }

@@ -17,8 +17,8 @@ import { compareWhileRunning } from "../../storage/archive/comparison/record-fin
 import { maintainArchive } from "../../storage/archive/maintenance/maintain-archive.ts";
 import { openArchive } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure, objectsInFolder } from "../../storage/archive/objects/objects.ts";
-import { notesIn } from "../../storage/archive/shipping/local-notes.ts";
-import { sourcesOf } from "../../storage/backup/sources.ts";
+import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { chooseBackupSources } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
@@ -53,27 +53,30 @@ export async function run({
   });
   const origin = readOrigin(data);
   try {
-    await compareWhileRunning(openArchive(archive, process.env), archive, notesIn(data), origin).catch(
-      (error: unknown) => {
-        // If the comparison with the archive fails, continue anyway: the maintenance below may free space in a full
-        // archive or disk. The next run repeats the comparison.
-        if (!(error instanceof ArchiveFailure)) throw error;
-      },
-    );
+    await compareWhileRunning(
+      openArchive(archive, process.env),
+      archive,
+      openArchiveNotes(data),
+      origin,
+    ).catch((error: unknown) => {
+      // If the comparison with the archive fails, continue anyway: the maintenance below may free space in a full
+      // archive or disk. The next run repeats the comparison.
+      if (!(error instanceof ArchiveFailure)) throw error;
+    });
     await maintainArchive({
       objects: objectsInFolder(openArchive(archive, process.env), `${origin.cluster}/`),
       keepDays,
       through,
       surveyor,
       folder: `${archive.replace(/\/$/, "")}/${origin.cluster}`,
-      notes: notesIn(data),
+      notes: openArchiveNotes(data),
       origin,
       now: Date.now,
       takeBackup: (output) =>
         takeBackup({
           origin,
           output,
-          sources: () => sourcesOf(() => askStatus(data)),
+          sources: () => chooseBackupSources(() => askStatus(data)),
           onEvent: () => {},
           signal: stopped.signal,
           random: seededRandom(randomBytes(6).readUIntLE(0, 6)),

@@ -16,7 +16,7 @@ import { isCopyRequested, requestCopy } from "../../storage/archive/shipping/cop
 import {
   acknowledgeLosses,
   acknowledgeWarnings,
-  notesIn,
+  openArchiveNotes,
 } from "../../storage/archive/shipping/local-notes.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
@@ -26,8 +26,8 @@ const pollMs = 250;
 const problemTimeoutMs = 15_000;
 
 export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly string[]): Promise<ExitCode> {
-  if (action === "copy") await copy(resolve(data));
-  else if (action === "acknowledge") await acknowledge(resolve(data));
+  if (action === "copy") await requestFullCopyAndWait(resolve(data));
+  else if (action === "acknowledge") await acknowledgeArchiveWarnings(resolve(data));
   else throw usageFailure(`\`archive\` takes copy or acknowledge, not ${quoteForMessage(action)}.`);
   return exitCodes.ok;
 }
@@ -36,13 +36,13 @@ export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly 
  * Asks the replicas for a full copy, and waits until it is done. They take the copy because they have the archive's
  * location and credentials.
  */
-async function copy(data: string): Promise<void> {
-  const notes = notesIn(data);
-  await archiveProblem(data);
+async function requestFullCopyAndWait(data: string): Promise<void> {
+  const notes = openArchiveNotes(data);
+  await readArchiveProblem(data);
   await requestCopy(notes);
   process.stderr.write("taking a full copy\n");
   for (let lastHealthyMs = performance.now(); await isCopyRequested(notes); await sleep(pollMs)) {
-    const problem = await archiveProblem(data);
+    const problem = await readArchiveProblem(data);
     if (problem === undefined) lastHealthyMs = performance.now();
     else if (performance.now() - lastHealthyMs > problemTimeoutMs) {
       const effect = isSourceFailure(problem) ? "gets no full copy" : "is not written";
@@ -68,7 +68,7 @@ async function localArchiveReports(data: string): Promise<readonly ArchiveStatus
  * Returns the archive problem that a replica of this host reports, if any. Throws if no replica of this host writes an
  * archive.
  */
-async function archiveProblem(data: string): Promise<string | undefined> {
+async function readArchiveProblem(data: string): Promise<string | undefined> {
   const reports = await localArchiveReports(data);
   if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined)?.problem;
   throw new CommandFailure(
@@ -78,10 +78,10 @@ async function archiveProblem(data: string): Promise<string | undefined> {
   );
 }
 
-async function acknowledge(data: string): Promise<void> {
+async function acknowledgeArchiveWarnings(data: string): Promise<void> {
   // Called only because it throws if the directory has no market.
   readOrigin(data);
-  const warnings = await acknowledgeWarnings(notesIn(data));
+  const warnings = await acknowledgeWarnings(openArchiveNotes(data));
   for (const { title, meaning } of warnings)
     process.stdout.write(`acknowledged: The archive ${title}. ${meaning}\n`);
   const losses = await acknowledgeReportedLosses(data);
@@ -101,7 +101,7 @@ async function acknowledgeReportedLosses(data: string): Promise<ReadonlySet<stri
   });
   const gaps = reports.flatMap((report) => report.gaps ?? []);
   const damaged = reports.flatMap((report) => report.damaged ?? []);
-  if (gaps.length + damaged.length > 0) await acknowledgeLosses(notesIn(data), { gaps, damaged });
+  if (gaps.length + damaged.length > 0) await acknowledgeLosses(openArchiveNotes(data), { gaps, damaged });
   return new Set([
     ...gaps.map(({ fromMs, toMs }) => `a gap between ${isoTime(fromMs)} and ${isoTime(toMs)}`),
     ...damaged.map((key) => `a damaged file: ${key}`),

@@ -12,16 +12,16 @@ import {
   runningReplicaStatus,
   usesEmbeddedLog,
 } from "../../processes/inspection/replica-files.ts";
-import { type ReplicaLog, replicaLogs } from "../../processes/inspection/replica-logs.ts";
+import { listReplicaLogs, type ReplicaLog } from "../../processes/inspection/replica-logs.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import { containsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readHighestPosition } from "../../processes/supervisor/data-directory/highest-position.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { backUpFiles } from "../../storage/backup/back-up-files.ts";
 import { backUpWithLog } from "../../storage/backup/back-up-with-log.ts";
-import type { Contents } from "../../storage/backup/metadata.ts";
+import type { BackupContents } from "../../storage/backup/metadata.ts";
 import { openFileOutput, openStandardOutput } from "../../storage/backup/output.ts";
-import { namedSource, sourcesOf } from "../../storage/backup/sources.ts";
+import { chooseBackupSources, chooseNamedSource } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
 import { lacksSpace } from "../../storage/sqlite/file/file-failure.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
@@ -37,12 +37,12 @@ function lowerProcessPriority(): void {
   }
 }
 
-function describeBackup({ orders, position }: Contents, bytes: number): string {
+function describeBackup({ orders, position }: BackupContents, bytes: number): string {
   return `${orders} orders, as of position ${position}, in ${(bytes / 1e6).toFixed(1)} MB`;
 }
 
 /** Returns the named replica's files, or `undefined` if it is running and can serve a live backup. */
-async function stoppedReplica(data: string, name: string): Promise<ReplicaFiles | undefined> {
+async function filesIfReplicaUnavailable(data: string, name: string): Promise<ReplicaFiles | undefined> {
   const running = await runningReplicaStatus(data, name);
   return running === undefined || running.silent || running.diskFull ? replicaFilesOf(data, name) : undefined;
 }
@@ -51,14 +51,17 @@ async function stoppedReplica(data: string, name: string): Promise<ReplicaFiles 
  * If full disks prevent a live backup, returns the replica whose files to read: the named one, or else the one with the
  * newest log.
  */
-async function replicaOnFullDisk(data: string, from: string | undefined): Promise<ReplicaLog | undefined> {
+async function findReplicaOnFullDisk(
+  data: string,
+  from: string | undefined,
+): Promise<ReplicaLog | undefined> {
   if (!usesEmbeddedLog(data)) return undefined;
   const isCandidate = ({ directory }: ReplicaFiles): boolean =>
     existsSync(directory) && (from === undefined || basename(directory) === from);
   for (const { directory } of allReplicaFiles(data).filter(isCandidate))
     if (!lacksSpace(directory) && !(await runningReplicaStatus(data, basename(directory)))?.diskFull)
       return undefined;
-  return (await replicaLogs(data)).find(isCandidate);
+  return (await listReplicaLogs(data)).find(isCandidate);
 }
 
 /** Throws `NotRunning` if the market is stopped. The message explains how to back up a stopped replica. */
@@ -78,9 +81,9 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
   const { data, from, force } = flags;
   const status = (): Promise<ClusterStatus> => askStatus(data);
   // Run these checks before the output file is opened, so that a failure leaves no file behind.
-  const onFullDisk = await replicaOnFullDisk(data, from);
+  const onFullDisk = await findReplicaOnFullDisk(data, from);
   if (from === undefined && onFullDisk === undefined) await requireRunning(data);
-  const files = from === undefined ? undefined : await stoppedReplica(data, from);
+  const files = from === undefined ? undefined : await filesIfReplicaUnavailable(data, from);
   const highest = readHighestPosition(resolve(data));
   const origin = readOrigin(resolve(data));
   lowerProcessPriority();
@@ -91,7 +94,7 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
     );
   const output = file === "-" ? openStandardOutput() : await openFileOutput(file, force);
   onStopSignals({ stop, kill: () => process.exit(forcedStopExitCode) });
-  const take = (): Promise<Contents> => {
+  const take = (): Promise<BackupContents> => {
     if (onFullDisk !== undefined) {
       process.stderr.write(
         `The disk of ${onFullDisk.directory} is full: copying its database and its log.\n`,
@@ -103,7 +106,8 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
     return takeBackup({
       origin,
       output,
-      sources: async () => (from === undefined ? await sourcesOf(status) : namedSource(await status(), from)),
+      sources: async () =>
+        from === undefined ? await chooseBackupSources(status) : chooseNamedSource(await status(), from),
       onEvent: (event) => {
         if (event.kind === "warning") process.stderr.write(`${event.message}\n`);
       },

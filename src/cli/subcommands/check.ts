@@ -20,7 +20,7 @@ import { repairAdvice } from "../diagnosis/repair-advice.ts";
 const commonPositionTimeoutMs = 5_000;
 const pollMs = 50;
 
-type Row = ClusterStatus["processes"][number];
+type ProcessRow = ClusterStatus["processes"][number];
 
 interface CollectedHashes {
   readonly cluster: ClusterStatus;
@@ -40,7 +40,7 @@ async function collectHashes(data: string, known: readonly ReplicaHash[]): Promi
   for (;;) {
     const cluster = await askStatus(data);
     const replicas = cluster.processes.filter(({ role }) => role === "order");
-    const isLive = ({ up, state }: Row): boolean => up && state !== "recovering";
+    const isLive = ({ up, state }: ProcessRow): boolean => up && state !== "recovering";
     const live = replicas.filter(isLive).map(({ name }) => name);
     const down = replicas
       .filter((row) => !isLive(row))
@@ -152,7 +152,7 @@ function replicasExitedDuringCheck(
     .map(({ name }) => name);
 }
 
-function exitCodeOf(observed: CollectedHashes, deep: DigestFindings | undefined): ExitCode {
+function checkExitCode(observed: CollectedHashes, deep: DigestFindings | undefined): ExitCode {
   if (observed.comparison.kind === "different" || (deep !== undefined && deep.problems.length > 0)) {
     return exitCodes.verification;
   }
@@ -177,7 +177,7 @@ export async function run(flags: FlagsOf<"check">): Promise<ExitCode> {
     );
   }
   const ended = deep === undefined ? [] : replicasExitedDuringCheck(before, observed.cluster, deep);
-  const code = exitCodeOf(observed, deep) || (ended.length > 0 ? exitCodes.unreachable : exitCodes.ok);
+  const code = checkExitCode(observed, deep) || (ended.length > 0 ? exitCodes.unreachable : exitCodes.ok);
   if (flags.json) {
     const { live, down, comparison } = observed;
     const details = deep && { deep: { ...deep, distrusted: damagedReplicas(observed, deep) } };

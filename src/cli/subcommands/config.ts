@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
-import { type SettingInForce, secretPlaceholder } from "../../lib/command-line/setting.ts";
+import { type EffectiveSetting, secretPlaceholder } from "../../lib/command-line/setting.ts";
 import { readTextFile } from "../../lib/files/text-file.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
 import { storedTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
@@ -12,22 +12,22 @@ import { replicasOf } from "../../processes/supervisor/data-directory/cluster-fi
 import { readCluster, readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import { accessStatus } from "../../ui/model/access-status.ts";
-import { specOf } from "../arguments/parse.ts";
+import { subcommandSpec } from "../arguments/parse.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
 import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
 import { openCertificateFiles } from "../startup/up-options.ts";
-import { runSettingsOf } from "./up.ts";
+import { runSettingsFromFlags } from "./up.ts";
 
 type Flags = FlagsOf<"up"> & FlagsOf<"config">;
 
-interface DisplayedSetting extends SettingInForce {
+interface DisplayedSetting extends EffectiveSetting {
   /** The configured value, if a value stored in the data directory overrides it. */
-  readonly overridden?: Pick<SettingInForce, "value" | "source" | "origin">;
+  readonly overridden?: Pick<EffectiveSetting, "value" | "source" | "origin">;
 }
 
 interface RunningConfig {
-  readonly settings: readonly SettingInForce[];
+  readonly settings: readonly EffectiveSetting[];
   /** The market's access mode, or `undefined` if no front-end reports it. */
   readonly access: string | undefined;
 }
@@ -51,7 +51,7 @@ async function readRunningConfig(directory: string): Promise<RunningConfig | und
 
 /** Validates the flags as `up` would, except for the checks that need a port or an engine. */
 async function validateUpFlags(flags: Flags, directory: string): Promise<void> {
-  runSettingsOf(flags);
+  runSettingsFromFlags(flags);
   (await openCertificateFiles(flags))?.close();
   readCluster(directory, {
     isStandalone: flags.standalone,
@@ -66,7 +66,7 @@ async function validateUpFlags(flags: Flags, directory: string): Promise<void> {
  * values that have no effect, by the stored values.
  */
 function withStoredValues(
-  settings: readonly SettingInForce[],
+  settings: readonly EffectiveSetting[],
   directory: string,
   running?: RunningConfig,
 ): readonly DisplayedSetting[] {
@@ -95,20 +95,21 @@ function withStoredValues(
   });
 }
 
-function sourceText({ name, value, source, origin, overridden }: DisplayedSetting): string {
+function settingSourceText({ name, value, source, origin, overridden }: DisplayedSetting): string {
   if (overridden !== undefined)
     return `stored with the data, instead of ${overridden.value} from ${overridden.origin}`;
   if (source === "stored") return "stored with the data";
   if (source !== "default") return `${source} ${origin}`;
   // If a default depends on other settings, its description is shown instead of a value.
-  const described = value === null && /\bdefault: (.*)\)$/.exec(specOf("up").flags[name]?.help ?? "")?.[1];
+  const described =
+    value === null && /\bdefault: (.*)\)$/.exec(subcommandSpec("up").flags[name]?.help ?? "")?.[1];
   return described ? `default: ${described}` : "default";
 }
 
 /** The maximum width of the value column. A longer value shifts only the rest of its own row. */
 const valueWidthMax = 40;
 
-function table(settings: readonly DisplayedSetting[]): string {
+function formatSettingsTable(settings: readonly DisplayedSetting[]): string {
   const rows = settings.map((setting) => {
     const value = [setting.value ?? []].flat().join(", ") || "-";
     return { name: setting.name, value: /\p{Cc}/u.test(value) ? JSON.stringify(value) : value, setting };
@@ -118,7 +119,7 @@ function table(settings: readonly DisplayedSetting[]): string {
   return rows
     .map(
       ({ name, value, setting }) =>
-        `${name.padEnd(nameWidth)}  ${value.padEnd(valueWidth)}  ${sourceText(setting)}\n`,
+        `${name.padEnd(nameWidth)}  ${value.padEnd(valueWidth)}  ${settingSourceText(setting)}\n`,
     )
     .join("");
 }
@@ -126,7 +127,7 @@ function table(settings: readonly DisplayedSetting[]): string {
 export async function run(
   given: Flags,
   _: readonly string[],
-  givenSettings: readonly SettingInForce[],
+  givenSettings: readonly EffectiveSetting[],
 ): Promise<ExitCode> {
   const { flags, settings: own } = applyStandaloneFlags(given, givenSettings);
   const directory = resolve(flags.data);
@@ -139,7 +140,7 @@ export async function run(
   process.stdout.write(
     flags.json
       ? `${JSON.stringify({ running: running !== undefined, settings: Object.fromEntries(settings.map(({ name, ...rest }) => [name, rest])) })}\n`
-      : `${heading}\n\n${table(settings)}`,
+      : `${heading}\n\n${formatSettingsTable(settings)}`,
   );
   if (running === undefined) await validateUpFlags(flags, directory);
   return exitCodes.ok;

@@ -9,9 +9,9 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { relative, resolve } from "node:path";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 import { listen, portOf } from "../../lib/net/server-socket.ts";
-import { shellWord } from "../../lib/shell-word.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import { connectionMessage, readyMessage } from "../../processes/console/console-port.ts";
 import { createConsoleServer, type LabRequest } from "../../processes/console/console-server.ts";
@@ -27,10 +27,10 @@ import {
 import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { topics } from "../../protocol/timeline.ts";
-import { invocationOf } from "../arguments/invocation.ts";
+import { watchTopics } from "../../protocol/timeline.ts";
+import { commandToType } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { EventSorter, EventSummary, progressOf } from "../output/event-summary.ts";
+import { commitProgressFromStatus, EventSorter, EventSummary } from "../output/event-summary.ts";
 import { eventParts } from "../output/event-text.ts";
 import { onStopSignals } from "../output/stop-signals.ts";
 import { loadLab } from "../programs/load-lab.ts";
@@ -46,10 +46,10 @@ const metricsTimeoutMs = 1_000;
 /** Creates a reader that sorts, combines and formats events for the console's timeline, in the same way as `watch`. */
 function createEventReader(cluster: ClusterStatus | undefined): EventReader {
   const sorter = new EventSorter();
-  const summary = new EventSummary(progressOf(cluster));
+  const summary = new EventSummary(commitProgressFromStatus(cluster));
   return {
     add: (event, nowMs) => sorter.add(event, nowMs),
-    take: (nowMs) => summary.show(sorter.take(nowMs), nowMs).map(eventParts),
+    take: (nowMs) => summary.linesToShow(sorter.takeReady(nowMs), nowMs).map(eventParts),
   };
 }
 
@@ -59,7 +59,7 @@ function createEventReader(cluster: ClusterStatus | undefined): EventReader {
 function commandTemplate(data: string): string {
   // Under `npm start`, the user has a checkout, so commands are shown as in the documentation.
   const script = process.env.npm_lifecycle_event === "start" ? "bazaar" : process.env.npm_lifecycle_event;
-  const command = invocationOf("SUBCOMMAND", { npm_lifecycle_event: script });
+  const command = commandToType("SUBCOMMAND", { npm_lifecycle_event: script });
   return data === "data" ? command : `${command} --data ${data}`;
 }
 
@@ -78,7 +78,7 @@ function currentMarketClient(data: string): MarketRequest {
 }
 
 /** Serves the connections that the supervisor passes on, until the supervisor exits or the console is idle. */
-async function serveSupervisor(server: Server, live: LiveMarket): Promise<void> {
+async function serveForwardedConnections(server: Server, live: LiveMarket): Promise<void> {
   const { promise, resolve: end } = Promise.withResolvers<void>();
   let usedAt = performance.now();
   process.on("message", (message, socket) => {
@@ -156,7 +156,7 @@ export async function run(flags: FlagsOf<"console">): Promise<ExitCode> {
   const market = currentMarketClient(data);
   const rights = { control: isRunning && flags.control, lab: isRunning && flags.lab };
   const inside = relative(process.cwd(), directory);
-  const shownData = shellWord(inside === "" || inside.startsWith("..") ? directory : inside);
+  const shownData = quoteForShell(inside === "" || inside.startsWith("..") ? directory : inside);
   const live = new LiveMarket({
     directory,
     first: {
@@ -165,7 +165,7 @@ export async function run(flags: FlagsOf<"console">): Promise<ExitCode> {
       market: name,
       resource,
       rights,
-      topics,
+      topics: watchTopics,
       command: commandTemplate(shownData),
       data: shownData,
       decimals,
@@ -186,13 +186,13 @@ export async function run(flags: FlagsOf<"console">): Promise<ExitCode> {
     lab,
   });
   if (process.send !== undefined) {
-    await serveSupervisor(server, live);
+    await serveForwardedConnections(server, live);
     process.exit(exitCodes.ok);
   }
   hideExperimentalWarnings();
   await listen(server, { host, port }).catch((error: unknown) => {
     throw usageFailure(
-      `Port ${port} cannot be used: ${systemCode(error)}.`,
+      `Port ${port} cannot be used: ${systemErrorCode(error)}.`,
       "Choose another one with --port N.",
     );
   });

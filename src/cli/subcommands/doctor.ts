@@ -33,7 +33,7 @@ async function fetchData<Data>(data: string, path: string): Promise<Data | strin
  * Whether the archive is in `init`'s default place, next to the data directory, and on the same disk. Archives
  * elsewhere are not examined, because `stat` on a network mount may hang.
  */
-async function isArchiveBeside(data: string, { processes }: DoctorFacts["cluster"]): Promise<boolean> {
+async function isArchiveOnDataDisk(data: string, { processes }: DoctorFacts["cluster"]): Promise<boolean> {
   const beside = resolve(data, "..", shopPaths.archive);
   if (!processes.some(({ archive }) => archive?.location === beside && archive.problem === undefined))
     return false;
@@ -53,7 +53,7 @@ async function gatherFacts(data: string): Promise<DoctorFacts> {
   return {
     ...{ cluster, keys, webhooks, access, retiredItems, saleWarnings },
     metrics: metrics.kind === "metrics" ? metrics.processes : [],
-    isArchiveBesideData: await isArchiveBeside(data, cluster),
+    isArchiveBesideData: await isArchiveOnDataDisk(data, cluster),
     fileSystemProblem: fileSystemProblem(resolve(data)),
   };
 }

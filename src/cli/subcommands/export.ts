@@ -9,7 +9,7 @@ import { position } from "../../lib/units.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import { openDatabaseAtPosition, resolveReplicaName } from "../../processes/inspection/replica-files.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { exportTable, isTable } from "../output/export-table.ts";
+import { exportTable, isExportableTable } from "../output/export-table.ts";
 
 /** CSV output is collected until it has this many characters, and then written at once. */
 const chunkCharacters = 64 * 1024;
@@ -18,7 +18,7 @@ export async function run(flags: FlagsOf<"export">, operands: readonly string[])
   const { data, raw, bom } = flags;
   const { stdout } = process;
   const [given = ""] = operands;
-  if (isTable(given)) return await exportTable(flags, given);
+  if (isExportableTable(given)) return await exportTable(flags, given);
   if (
     flags.from !== undefined ||
     flags.to !== undefined ||

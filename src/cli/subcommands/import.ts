@@ -44,7 +44,7 @@ interface ImportResult {
   readonly ignoredColumns: readonly string[];
 }
 
-async function bodyOf(path: string): Promise<Blob | Uint8Array<ArrayBuffer>> {
+async function readImportFile(path: string): Promise<Blob | Uint8Array<ArrayBuffer>> {
   if (path === "-") return new Uint8Array(await buffer(process.stdin));
   try {
     const file = await openAsBlob(path);
@@ -63,7 +63,7 @@ function problemLines(problems: readonly Problem[], count: number): readonly str
 }
 
 /** Formats a field and its new value. `null` means that the field is removed. */
-function valueText([field, value]: readonly [string, unknown]): string {
+function formatFieldChange([field, value]: readonly [string, unknown]): string {
   const isTime = typeof value === "number" && (field === "availableFrom" || field === "availableUntil");
   return `${field} ${isTime ? new Date(value).toISOString() : (value ?? "removed")}`;
 }
@@ -76,7 +76,7 @@ function formatResult(outcome: ImportResult, dryRun: boolean): string {
     const all = Object.entries({ ...values, ...terms }).filter(
       ([field, value]) => field !== "name" || value !== name,
     );
-    return `line ${line}: ${kind} ${name}: ${all.map(valueText).join(", ")}`;
+    return `line ${line}: ${kind} ${name}: ${all.map(formatFieldChange).join(", ")}`;
   });
   const shown = dryRun ? lines : [];
   if (dryRun && added + changed > lines.length) shown.push(`and ${added + changed - lines.length} more`);
@@ -126,7 +126,7 @@ export async function run(
   for (const column of flags.column) query.append("column", column);
   const response = await requestAsOperator(flags.data, `RESOURCE/import?${query}`, {
     method: "POST",
-    body: await bodyOf(path),
+    body: await readImportFile(path),
   });
   if (!response.ok) {
     const reply = (await response

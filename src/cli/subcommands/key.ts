@@ -6,7 +6,7 @@ import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/c
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
-type Key = Pick<KeyRow, "id" | "name" | "scopes" | "status"> & {
+type ApiKey = Pick<KeyRow, "id" | "name" | "scopes" | "status"> & {
   readonly addedAt: string;
   readonly secret?: string;
 };
@@ -14,7 +14,7 @@ type Flags = FlagValues<typeof accessSubcommands.key.flags>;
 
 const usage = "Usage: `key add NAME --scope SCOPE`, `key list`, `key revoke ID` or `key resume ID`.";
 
-function formatKeyTable(keys: readonly Key[]): string {
+function formatKeyTable(keys: readonly ApiKey[]): string {
   const rows = keys.map(({ id, status, scopes, addedAt, name }) => [
     String(id),
     status,
@@ -33,12 +33,12 @@ function formatKeyTable(keys: readonly Key[]): string {
  * Performs `key add`, `list`, `revoke` or `resume`. Returns the API reply's data for `--json`, and the text to print
  * otherwise.
  */
-async function perform(
+async function performKeyAction(
   { data, scope }: Flags,
   [action, operand]: readonly string[],
 ): Promise<readonly [unknown, string]> {
   if (action === "list" && operand === undefined) {
-    const keys = await callAsOperator<readonly Key[]>(data, { method: "GET", path: "-/keys" });
+    const keys = await callAsOperator<readonly ApiKey[]>(data, { method: "GET", path: "-/keys" });
     return [keys, formatKeyTable(keys)];
   }
   if (operand === undefined) throw usageFailure(usage);
@@ -46,7 +46,7 @@ async function perform(
     const scopes = scope.flatMap((given) => given.split(","));
     if (scopes.length === 0 || !scopes.every((given) => allScopes.some((known) => known === given)))
       throw usageFailure(`A key needs --scope with one or more of ${allScopes.join(", ")}.`);
-    const key = await callAsOperator<Key>(data, {
+    const key = await callAsOperator<ApiKey>(data, {
       method: "POST",
       path: "-/keys",
       body: { name: operand, scopes: [...new Set(scopes)] },
@@ -59,7 +59,7 @@ async function perform(
   if (action !== "revoke" && action !== "resume") throw usageFailure(usage);
   if (!/^\d+$/.test(operand)) throw usageFailure(usage, "`key list` shows the IDs.");
   const path = `-/keys/${operand}`;
-  const key = await callAsOperator<Key>(
+  const key = await callAsOperator<ApiKey>(
     data,
     action === "revoke" ? { method: "DELETE", path } : { method: "POST", path: `${path}/resume` },
   );
@@ -67,7 +67,7 @@ async function perform(
 }
 
 export async function run(flags: Flags, operands: readonly string[]): Promise<ExitCode> {
-  const [data, text] = await perform(flags, operands);
+  const [data, text] = await performKeyAction(flags, operands);
   process.stdout.write(`${flags.json ? JSON.stringify(data) : text}\n`);
   return exitCodes.ok;
 }

@@ -13,7 +13,7 @@ import {
 } from "../../processes/inspection/replica-files.ts";
 import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { entryJson, entryLines, logHeader } from "../output/log-lines.ts";
+import { formatEntryJson, formatEntryLines, logHeader } from "../output/log-lines.ts";
 
 const say = (line: string): boolean => process.stderr.write(`${line}\n`);
 
@@ -21,7 +21,7 @@ const say = (line: string): boolean => process.stderr.write(`${line}\n`);
  * The last entry that is known to be committed: the commit index of a running replica, otherwise the last entry in
  * its database, which includes only committed entries.
  */
-async function committedThrough(data: string, name: string, { directory }: ReplicaFiles): Promise<number> {
+async function lastCommittedIndex(data: string, name: string, { directory }: ReplicaFiles): Promise<number> {
   const running = await runningReplicaStatus(data, name);
   if (running?.commitIndex !== undefined) return running.commitIndex;
   const view = openReadOnlyView(directory);
@@ -58,7 +58,7 @@ export async function run(flags: FlagsOf<"log">, operands: readonly string[]): P
   if (action !== "show") throw usageFailure("Usage: `log show NAME`.");
   const name = await resolveReplicaName(flags.data, given);
   const files = replicaFilesOf(flags.data, name);
-  const through = await committedThrough(flags.data, name, files);
+  const through = await lastCommittedIndex(flags.data, name, files);
   const from = flags.last === undefined ? flags.from : through - flags.last + 1;
   const found: ScanSummary = { first: 0, last: 0, shown: 0, uncommitted: 0 };
   if (!flags.json) process.stdout.write(logHeader);
@@ -67,7 +67,7 @@ export async function run(flags: FlagsOf<"log">, operands: readonly string[]): P
     if (found.first === 0) found.first = entry.index;
     if (!entry.committed && !flags.uncommitted) found.uncommitted++;
     else if (entry.index >= from) {
-      process.stdout.write(flags.json ? entryJson(entry) : entryLines(entry));
+      process.stdout.write(flags.json ? formatEntryJson(entry) : formatEntryLines(entry));
       found.shown++;
     }
     return found.shown < flags.limit;

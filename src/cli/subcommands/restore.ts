@@ -1,7 +1,7 @@
 /** `restore`: checks a backup or an archive, and then creates a new market from it, or rebuilds an existing market's databases. */
 import { resolve } from "node:path";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { shellWord } from "../../lib/shell-word.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { usesEmbeddedLog } from "../../processes/inspection/replica-files.ts";
 import {
   containsCluster,
@@ -9,7 +9,7 @@ import {
 } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { FirstStart } from "../../processes/supervisor/hosts/host-setup.ts";
 import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
-import { forgetNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { deleteArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
 import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
@@ -64,7 +64,7 @@ async function restoreKeepingLog(
   await rebuildDatabases(path, { data, engineUrl }, output).finally(() => lock.release());
   output.print(
     rewriteCommandHints(
-      `Start it with \`bazaar up --data ${shellWord(flags.data)}\` and its usual flags.\n`,
+      `Start it with \`bazaar up --data ${quoteForShell(flags.data)}\` and its usual flags.\n`,
       process.env,
     ),
   );
@@ -82,7 +82,7 @@ async function createMarket(
   try {
     const { engine, url } = flags.log ?? { engine: "embedded" };
     const { host } = url === undefined ? {} : await setUpFirstHost(url, flags["host-name"]);
-    await forgetNotes(directory);
+    await deleteArchiveNotes(directory);
     await restoreInto({ directory, log: { engine, url }, host, orders: flags.orders }, source, output);
   } finally {
     lock.release();
@@ -100,5 +100,11 @@ async function createMarket(
  */
 async function setUpFirstHost(url: string, name: string | undefined): Promise<FirstStart> {
   const { HostSetup } = await import("../../processes/supervisor/hosts/host-setup.ts");
-  return await new HostSetup({ url, joins: false, name, address: undefined, secret: undefined }).begin();
+  return await new HostSetup({
+    url,
+    joins: false,
+    name,
+    address: undefined,
+    secret: undefined,
+  }).prepareFirstStart();
 }

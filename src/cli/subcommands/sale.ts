@@ -46,7 +46,7 @@ const statusDescriptions: Readonly<Record<Sale["status"], string>> = {
   ended: "its items need no ticket any more",
 };
 
-const headline = ({ name, status }: Sale): string =>
+const saleHeadline = ({ name, status }: Sale): string =>
   `sale ${name} is ${status}: ${statusDescriptions[status]}`;
 
 function formatSale(sale: Sale): string {
@@ -71,7 +71,7 @@ function formatSale(sale: Sale): string {
   const lines = Object.entries(facts).flatMap(([name, text]) =>
     text === "" ? [] : [name.padEnd(11) + text],
   );
-  return [headline(sale), ...lines].join("\n");
+  return [saleHeadline(sale), ...lines].join("\n");
 }
 
 function formatSaleTable(sales: readonly Sale[]): string {
@@ -89,21 +89,24 @@ function formatSaleTable(sales: readonly Sale[]): string {
   return sales.length === 0 ? "no sales" : lines.join("\n");
 }
 
-async function allSales(request: MarketRequest, after = "0"): Promise<readonly Sale[]> {
+async function fetchAllSales(request: MarketRequest, after = "0"): Promise<readonly Sale[]> {
   const response = await request(`-/sales?after=${after}`);
   if (!response.ok) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
   const { data, next } = (await response.json()) as {
     readonly data: readonly Sale[];
     readonly next?: string;
   };
-  return next === undefined ? data : [...data, ...(await allSales(request, next))];
+  return next === undefined ? data : [...data, ...(await fetchAllSales(request, next))];
 }
 
 /**
  * Performs an action such as `sale create` or `sale pause`. Returns the API reply's data for `--json`, and the text to
  * print otherwise.
  */
-async function perform(flags: Flags, [action, name]: readonly string[]): Promise<readonly [unknown, string]> {
+async function performSaleAction(
+  flags: Flags,
+  [action, name]: readonly string[],
+): Promise<readonly [unknown, string]> {
   const {
     data,
     item: items,
@@ -130,7 +133,7 @@ async function perform(flags: Flags, [action, name]: readonly string[]): Promise
     );
   if ((action === "pace") !== (pacing !== undefined)) throw usageFailure(usage);
   if (action === "list" && name === undefined) {
-    const sales = await allSales(await createOperatorClient(data));
+    const sales = await fetchAllSales(await createOperatorClient(data));
     return [sales, formatSaleTable(sales)];
   }
   // No sale is named "", "." or "..", and in a URL these names would address another path.
@@ -146,11 +149,11 @@ async function perform(flags: Flags, [action, name]: readonly string[]): Promise
   }
   if (action !== "pause" && action !== "resume" && action !== "end") throw usageFailure(usage);
   const sale = await callAsOperator<Sale>(data, { method: "POST", path: `${path}/${action}` });
-  return [sale, headline(sale)];
+  return [sale, saleHeadline(sale)];
 }
 
 export async function run(flags: Flags, operands: readonly string[]): Promise<ExitCode> {
-  const [data, text] = await perform(flags, operands);
+  const [data, text] = await performSaleAction(flags, operands);
   process.stdout.write(`${flags.json ? JSON.stringify(data) : text}\n`);
   return exitCodes.ok;
 }

@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { featureSettings } from "../../app/operation.ts";
 import { present } from "../../lib/assert.ts";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
-import type { SettingInForce } from "../../lib/command-line/setting.ts";
+import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { writeDurably } from "../../lib/files/durable-file.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import { encodeBootstrapFile } from "../../processes/replica/bootstrap-file.ts";
@@ -33,7 +33,7 @@ import {
   startWarnings,
   warmUpAndReport,
 } from "../startup/announce-start.ts";
-import { archiveConfigOf } from "../startup/archive-flags.ts";
+import { archiveConfigFromFlags } from "../startup/archive-flags.ts";
 import { lostDatabaseAdvice, requireDatabase } from "../startup/database-guard.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
 import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
@@ -55,7 +55,7 @@ const bytesPerMebibyte = 1024 * 1024;
 /** The values and the mutable state that the steps of `up` share. */
 interface UpContext {
   readonly flags: FlagsOf<"up">;
-  readonly settings: readonly SettingInForce[];
+  readonly settings: readonly EffectiveSetting[];
   /** The absolute path of the data directory. */
   readonly directory: string;
   readonly runSettings: RunSettings;
@@ -71,7 +71,7 @@ interface UpContext {
 export async function run(
   given: FlagsOf<"up">,
   _: readonly string[],
-  givenSettings: readonly SettingInForce[],
+  givenSettings: readonly EffectiveSetting[],
 ): Promise<ExitCode> {
   const { flags, settings } = applyStandaloneFlags(given, givenSettings);
   const output = new UpOutput(flags);
@@ -79,7 +79,7 @@ export async function run(
   const directory = resolve(flags.data);
   const market = flags.market === undefined ? undefined : await chooseMarket(flags.market, directory);
   if (engine === "course" && market !== undefined) requireCourseSupportsMarket(market);
-  const runSettings = runSettingsOf(flags);
+  const runSettings = runSettingsFromFlags(flags);
 
   const ended = Promise.withResolvers<ExitCode>();
   let stopped: Promise<void> | undefined;
@@ -103,7 +103,7 @@ export async function run(
     isNew: true,
     isReadingArchive: false,
   };
-  const starting = startSystem(await systemOptionsOf(up, market), stop);
+  const starting = startSystem(await buildSystemOptions(up, market), stop);
   handleStopRequests(up, starting);
   const system = await starting.catch(async (error: unknown) => {
     // In JSON mode, also log the error as a JSON line. `main` prints it as text on standard error in either mode.
@@ -135,7 +135,7 @@ export async function run(
  * Converts the flags of `up` to the settings that the market's processes run with. Throws `CommandFailure` for flags
  * that conflict.
  */
-export function runSettingsOf(flags: FlagsOf<"up">): RunSettings {
+export function runSettingsFromFlags(flags: FlagsOf<"up">): RunSettings {
   const { log, frontends, catalogs, cache, dialect } = flags;
   if (log.engine === "course") requireCourseSupportsFlags(flags);
   requireJoinFlags(flags);
@@ -153,12 +153,12 @@ export function runSettingsOf(flags: FlagsOf<"up">): RunSettings {
     hasAccessLog: flags["access-log"],
     keptLogBytes: Math.round(flags["log-keep"] * bytesPerMebibyte),
     segmentBytes: Math.round(flags["log-segment"] * bytesPerMebibyte),
-    archive: archiveConfigOf(flags),
+    archive: archiveConfigFromFlags(flags),
   };
 }
 
 /** Builds the options for `startSystem`. `market` is the definition that `--market` names, if the flag was given. */
-async function systemOptionsOf(
+async function buildSystemOptions(
   up: UpContext,
   market: SystemOptions["requested"]["market"],
 ): Promise<SystemOptions> {
@@ -176,7 +176,7 @@ async function systemOptionsOf(
     },
     defaultMarket: dialect ? marketOfDialect(dialect) : present(builtinMarkets.get("stocks"), "stocks"),
     requireMarketFitsFlags: (served) => dialect && requireMarketFitsDialect(dialect, served),
-    ...dataGuards(up),
+    ...createDataLossChecks(up),
     restores: flags["auto-restore"],
     ...fileWriters(engine, runSettings),
     forgetsToken: flags["no-token"],
@@ -228,14 +228,14 @@ async function createHostSetup(
   });
 }
 
-const deploymentOf = ({ directory, runSettings, flags }: UpContext) => ({
+const describeDeployment = ({ directory, runSettings, flags }: UpContext) => ({
   data: directory,
   archive: runSettings.archive?.location,
   isStandalone: flags.standalone,
 });
 
 /** Returns the checks that keep a market from starting on lost or outdated data. */
-function dataGuards(up: UpContext): Pick<SystemOptions, "beforeCreation" | "beforeStart"> {
+function createDataLossChecks(up: UpContext): Pick<SystemOptions, "beforeCreation" | "beforeStart"> {
   const { flags, directory, output } = up;
   return {
     beforeCreation: async (name, identity) => {
@@ -247,7 +247,7 @@ function dataGuards(up: UpContext): Pick<SystemOptions, "beforeCreation" | "befo
       up.isNew = false;
       markStandalone(directory, flags.standalone);
       up.isReadingArchive = true;
-      await requireDatabase(deploymentOf(up), flags["auto-restore"], (line) =>
+      await requireDatabase(describeDeployment(up), flags["auto-restore"], (line) =>
         output.say("warn", "warning", line),
       );
       await checkAgainstArchive(flags, { name: cluster.file.market.name, cluster }, output);
@@ -265,7 +265,7 @@ async function checkAgainstArchive(
   { name, host, cluster }: { name: string; host?: HostIdentity | undefined; cluster?: OpenedCluster },
   output: UpOutput,
 ): Promise<void> {
-  const archive = archiveConfigOf(flags);
+  const archive = archiveConfigFromFlags(flags);
   if (archive === undefined) return;
   const log = flags.join ?? flags.log;
   const start = { ...archive, name, ignored: flags["ignore-archived"], engineUrl: log.url };
@@ -283,7 +283,7 @@ async function checkAgainstArchive(
 async function stopIfDatabaseLost(up: UpContext, printedFailure?: string): Promise<void> {
   const { output, isStopping, stop } = up;
   // Errors are ignored here, because the replicas report unreadable files themselves.
-  const advice = await lostDatabaseAdvice(deploymentOf(up)).catch(() => undefined);
+  const advice = await lostDatabaseAdvice(describeDeployment(up)).catch(() => undefined);
   if (advice === undefined || isStopping()) return;
   if (advice !== printedFailure) output.say("error", "failed", advice);
   process.exitCode = exitCodes.failure;

@@ -11,23 +11,23 @@ import { askStatus, watchSupervisor } from "../../processes/supervisor/control/c
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { requestTopic } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
-import { topics } from "../../protocol/timeline.ts";
+import { watchTopics } from "../../protocol/timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { EventSorter, EventSummary, progressOf } from "../output/event-summary.ts";
-import { eventLine, topicOf, useColours } from "../output/event-text.ts";
+import { commitProgressFromStatus, EventSorter, EventSummary } from "../output/event-summary.ts";
+import { eventLine, eventTopic, useColours } from "../output/event-text.ts";
 import { isTraceStep, RequestTraces } from "../output/request-traces.ts";
 import { traceLines } from "../output/trace-text.ts";
 
 const showEveryMs = 50;
 
 /** Parses `--only`, a list of topics such as `election,leases`. */
-function chosenTopics(only: string | undefined): ReadonlySet<string | undefined> {
-  const all: ReadonlySet<string | undefined> = new Set(topics);
+function parseTopicsFlag(only: string | undefined): ReadonlySet<string | undefined> {
+  const all: ReadonlySet<string | undefined> = new Set(watchTopics);
   if (only === undefined) return all;
   const chosen = only.split(",").map((word) => word.trim());
   const unknown = chosen.find((word) => !all.has(word));
   if (unknown === undefined) return new Set(chosen);
-  throw usageFailure(`There is no topic ${unknown}.`, `The topics are ${topics.join(", ")}.`);
+  throw usageFailure(`There is no topic ${unknown}.`, `The topics are ${watchTopics.join(", ")}.`);
 }
 
 /**
@@ -49,8 +49,8 @@ function createFormatter({ all, json }: FlagsOf<"watch">, cluster: ClusterStatus
   if (json) return (events) => events.map((event) => JSON.stringify(event));
   const coloured = useColours(process.stdout, process.env);
   if (all) return (events) => events.map((event) => eventLine(event, coloured));
-  const summary = new EventSummary(progressOf(cluster));
-  return (events, nowMs) => summary.show(events, nowMs).map((shown) => eventLine(shown, coloured));
+  const summary = new EventSummary(commitProgressFromStatus(cluster));
+  return (events, nowMs) => summary.linesToShow(events, nowMs).map((shown) => eventLine(shown, coloured));
 }
 
 /** Wraps the formatter so that the steps of each request are buffered, and printed together when the request ends. */
@@ -60,19 +60,22 @@ function withTraces(lines: EventFormatter): EventFormatter {
   return (events, nowMs) => {
     for (const event of events) traces.add(event, nowMs);
     const others = events.filter((event) => !isTraceStep(event));
-    return [...lines(others, nowMs), ...traces.take(nowMs).flatMap((trace) => traceLines(trace, coloured))];
+    return [
+      ...lines(others, nowMs),
+      ...traces.takeFinished(nowMs).flatMap((trace) => traceLines(trace, coloured)),
+    ];
   };
 }
 
 export async function run(flags: FlagsOf<"watch">): Promise<ExitCode> {
-  const selected = new Set([...chosenTopics(flags.only), requestTopic]);
+  const selected = new Set([...parseTopicsFlag(flags.only), requestTopic]);
   const cluster = await askStatus(flags.data);
   if (flags.requests && cluster.engine === "course")
     throw usageFailure("The processes of --log course do not trace requests.", "Leave --requests out.");
   const format = createFormatter(flags, cluster);
   const selectedLines: EventFormatter = (events, nowMs) =>
     format(
-      events.filter(({ event }) => selected.has(topicOf(event))),
+      events.filter(({ event }) => selected.has(eventTopic(event))),
       nowMs,
     );
   const lines = flags.requests && !flags.json ? withTraces(selectedLines) : selectedLines;
@@ -81,7 +84,7 @@ export async function run(flags: FlagsOf<"watch">): Promise<ExitCode> {
     for (const line of lines(events, nowMs)) process.stdout.write(`${line}\n`);
   };
   process.on("SIGINT", () => process.exit(exitCodes.ok));
-  const timer = setInterval(() => print(sorter.take(performance.now())), showEveryMs);
+  const timer = setInterval(() => print(sorter.takeReady(performance.now())), showEveryMs);
   const receive: Parameters<typeof watchSupervisor>[1] = (reply) => {
     if (reply.kind === "event") sorter.add(reply.event, performance.now());
     else process.stderr.write(`… ${reply.count} events were skipped, because this terminal was too slow\n`);

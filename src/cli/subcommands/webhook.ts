@@ -14,7 +14,7 @@ interface Webhook {
   readonly overlapEndsAt?: string;
 }
 
-interface Request {
+interface WebhookRequest {
   readonly method: "GET" | "POST" | "DELETE";
   readonly path: string;
   readonly body?: object;
@@ -25,12 +25,12 @@ interface Request {
 const usage =
   "Usage: `webhook add URL`, `webhook list`, `webhook remove ID`, `webhook resume ID` or `webhook rotate ID [--overlap SECONDS]`.";
 
-function formatAdded(data: unknown): string {
+function formatAddedWebhook(data: unknown): string {
   const { id, url, secret } = data as Webhook;
   return `webhook ${id} gets every change from now on: ${url}\nsecret (not shown again): ${secret}\n`;
 }
 
-function formatRotated(data: unknown): string {
+function formatRotatedSecret(data: unknown): string {
   const { id, secret, overlapEndsAt } = data as Webhook;
   return `webhook ${id} has a new secret; the previous one also signs until ${overlapEndsAt}\nsecret (not shown again): ${secret}\n`;
 }
@@ -44,19 +44,22 @@ function formatWebhookTable(data: unknown): string {
   return `${"ID".padEnd(10)} ${"STATUS".padEnd(8)} URL\n${lines.join("")}`;
 }
 
-function requestFor([action, operand]: readonly string[], overlapSeconds: number | undefined): Request {
+function buildWebhookRequest(
+  [action, operand]: readonly string[],
+  overlapSeconds: number | undefined,
+): WebhookRequest {
   if (action !== "rotate" && overlapSeconds !== undefined)
     throw usageFailure("--overlap applies only to `webhook rotate`.");
   if (action === "list" && operand === undefined)
     return { method: "GET", path: "webhooks", text: formatWebhookTable };
   if (operand === undefined) throw usageFailure(usage);
   if (action === "add")
-    return { method: "POST", path: "webhooks", body: { url: operand }, text: formatAdded };
+    return { method: "POST", path: "webhooks", body: { url: operand }, text: formatAddedWebhook };
   if (!/^\d+$/.test(operand)) throw usageFailure(usage, "`webhook list` shows the IDs.");
   const path = `webhooks/${operand}`;
   if (action === "remove") return { method: "DELETE", path, text: () => `webhook ${operand} is removed\n` };
   if (action === "rotate")
-    return { method: "POST", path: `${path}/rotate`, body: { overlapSeconds }, text: formatRotated };
+    return { method: "POST", path: `${path}/rotate`, body: { overlapSeconds }, text: formatRotatedSecret };
   if (action === "resume")
     return { method: "POST", path: `${path}/resume`, text: () => `webhook ${operand} is tried again now\n` };
   throw usageFailure(usage);
@@ -66,7 +69,7 @@ export async function run(
   flags: FlagValues<typeof webhookSubcommands.webhook.flags>,
   operands: readonly string[],
 ): Promise<ExitCode> {
-  const { text, ...request } = requestFor(operands, flags.overlap);
+  const { text, ...request } = buildWebhookRequest(operands, flags.overlap);
   const data = await callAsOperator(flags.data, request);
   process.stdout.write(flags.json ? `${JSON.stringify(data)}\n` : text(data));
   return exitCodes.ok;

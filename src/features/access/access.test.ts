@@ -8,7 +8,7 @@ import type { Actor } from "../../market/changes/actor.ts";
 import { counters, marketState, rowsOf } from "../../market/state/market.ts";
 import { buyersTable } from "./buyer-holds.ts";
 import { access } from "./feature.ts";
-import { accessOf, keysMax, keysTable } from "./tables.ts";
+import { accessSettingsOf, apiKeysMax, apiKeysTable } from "./tables.ts";
 
 const operator: Actor = { key: { id: 0, name: "local" } };
 const [item = assert.fail(), other = assert.fail()] = goods.items.map(({ name }) => name);
@@ -19,7 +19,7 @@ const outcome = (reply: Reply): string => (reply.kind === "refused" ? reply.refu
  * Creates a market with access `shop` and one API key. Its `run` gives each command a new request id, unless it has
  * one.
  */
-function closedShop(limits: object = {}) {
+function shopWithApiKey(limits: object = {}) {
   const shop = openShop();
   let sequence = 0;
   const run = (command: object, by: Actor | null = operator): Reply =>
@@ -50,7 +50,7 @@ function closedShop(limits: object = {}) {
 const place = { kind: "place", side: "buy", shape: "single", lines: [named(item, 1)] };
 
 test("a market that requires API keys refuses writes without a key or with a revoked key, even retries", () => {
-  const { shop, key, run } = closedShop();
+  const { shop, key, run } = shopWithApiKey();
   const keyed = { ...place, id: { kind: "client", key: [9, 9, 9, 9], earlier: [] } };
   assert.equal(outcome(run(keyed, null)), "unauthorized");
   assert.equal(outcome(run(keyed, { key })), "placed");
@@ -65,7 +65,7 @@ test("a market that requires API keys refuses writes without a key or with a rev
 });
 
 test("a command that names its caller needs rules version 6, and a retry with another note or buyer is refused", () => {
-  const { key, run } = closedShop();
+  const { key, run } = shopWithApiKey();
   const again = { ...place, id: inSession(500) };
   assert.equal(requiredRules({ ...again, by: operator }), 6);
   assert.equal(outcome(run(again, { key, note: "a" })), "placed");
@@ -75,27 +75,27 @@ test("a command that names its caller needs rules version 6, and a retry with an
 });
 
 test("the number of API keys is limited, and revoking a key frees a slot", () => {
-  const { shop, key, run, addKey } = closedShop();
-  for (let i = 1; i < keysMax; i++) addKey();
+  const { shop, key, run, addKey } = shopWithApiKey();
+  for (let i = 1; i < apiKeysMax; i++) addKey();
   assert.equal(outcome(addKey()), "too-many-keys");
   run({ kind: "change-key", key: key.id, status: "revoked" });
   for (let i = 0; i < 400; i++) run({ kind: "change-key", key: addKey().position, status: "revoked" });
-  assert.equal(rowsOf(shop.market, keysTable).size, 500);
+  assert.equal(rowsOf(shop.market, apiKeysTable).size, 500);
   assert.equal(outcome(run({ kind: "change-key", key: key.id, status: "revoked" })), "key-not-found");
 });
 
 test("`up --access` is applied once per run, so repeating it does not undo a later change of the access mode", () => {
-  const { shop, run } = closedShop();
+  const { shop, run } = shopWithApiKey();
   const start: Command = { kind: "start-access", access: "private", run: 7 };
   shop.run([start]);
-  assert.equal(accessOf(shop.market).kind, "private");
+  assert.equal(accessSettingsOf(shop.market).kind, "private");
   run({ kind: "set-access", changes: { kind: "shop" } });
   shop.run([start]);
-  assert.equal(accessOf(shop.market).kind, "shop");
+  assert.equal(accessSettingsOf(shop.market).kind, "shop");
 });
 
 test("a buyer can extend or release a hold only if their name matches the hold's customer exactly", () => {
-  const { run, buyer, hold } = closedShop();
+  const { run, buyer, hold } = shopWithApiKey();
   const { id } = hold("ann@example.org", 60);
   const extension = { kind: "extend-hold", hold: id, ticks: 90, ticksMax: 900 };
   for (const command of [extension, { kind: "release-hold", hold: id }]) {
@@ -105,7 +105,7 @@ test("a buyer can extend or release a hold only if their name matches the hold's
 });
 
 test("a hold beyond a buyer's unit limit is refused, and the same request succeeds after earlier holds expire", () => {
-  const { run, buyer, hold, wait } = closedShop({ unitsPerBuyer: 3 });
+  const { run, buyer, hold, wait } = shopWithApiKey({ unitsPerBuyer: 3 });
   hold("ann", 20, [named(item, 1), named(other, 1)]);
   const more = {
     kind: "hold",
@@ -126,7 +126,7 @@ test("a hold beyond a buyer's unit limit is refused, and the same request succee
 });
 
 test("a buyer who has held an item for the time limit must wait equally long to hold it again", () => {
-  const { run, buyer, hold, wait } = closedShop({ secondsPerItem: 100 });
+  const { run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 100 });
   assert.equal(hold("ann", 60).seconds, 60);
   wait(61);
   const last = hold("ann", 60);
@@ -145,7 +145,7 @@ test("a buyer who has held an item for the time limit must wait equally long to 
 });
 
 test("releasing a hold gives its unused time back to the buyer's time limit, except for the current tick", () => {
-  const { shop, key, run, buyer, hold, wait } = closedShop({ secondsPerItem: 10 });
+  const { shop, key, run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 10 });
   for (let i = 0; i < 3; i++) {
     assert.equal(outcome(run({ kind: "confirm-hold", hold: hold("ann", 900).id }, { key })), "placed");
     wait(1);
@@ -163,7 +163,7 @@ test("releasing a hold gives its unused time back to the buyer's time limit, exc
 });
 
 test("a buyer cannot reset an item's time limit by holding many other items", () => {
-  const { run, buyer, hold, wait } = closedShop({ secondsPerItem: 20 });
+  const { run, buyer, hold, wait } = shopWithApiKey({ secondsPerItem: 20 });
   hold("ann", 20);
   wait(21);
   const outcomes = Array.from({ length: 201 }, (_, i) => {
@@ -178,7 +178,7 @@ test("a buyer cannot reset an item's time limit by holding many other items", ()
 });
 
 test("a market that requires API keys refuses an anonymous request to erase a customer", () => {
-  const { shop } = closedShop();
+  const { shop } = shopWithApiKey();
   const erasure = { kind: "forget-customer", customer: "ann", orders: [], changes: [] } as const;
   assert.deepEqual(shop.run([erasure, { ...erasure, by: operator }]).replies.map(outcome), [
     "unauthorized",
@@ -187,7 +187,7 @@ test("a market that requires API keys refuses an anonymous request to erase a cu
 });
 
 test("a market with access `open` does not enforce the per-buyer limits on units and hold time", () => {
-  const { hold } = closedShop({ kind: "open", unitsPerBuyer: 1, secondsPerItem: 5 });
+  const { hold } = shopWithApiKey({ kind: "open", unitsPerBuyer: 1, secondsPerItem: 5 });
   assert.deepEqual([hold("ann", 60).seconds, hold("ann", 60).seconds], [60, 60]);
 });
 
@@ -196,7 +196,7 @@ test("once an item is retired or no longer on sale, the shop can extend a hold o
     [{ retired: true }, "item-retired"],
     [{ availableUntil: 1 }, "not-on-sale"],
   ] as const) {
-    const { shop, key, run, buyer, hold } = closedShop();
+    const { shop, key, run, buyer, hold } = shopWithApiKey();
     const { id } = hold("ann", 10);
     assert.ok(findItem(shop.market, { kind: "name", name: item }));
     assert.equal(
@@ -210,21 +210,21 @@ test("once an item is retired or no longer on sale, the shop can extend a hold o
 });
 
 test("a restore suspends active API keys, and leaves revoked keys revoked", () => {
-  const { shop, key } = closedShop();
-  const row = rowsOf(shop.market, keysTable).get(position(key.id)) ?? assert.fail();
+  const { shop, key } = shopWithApiKey();
+  const row = rowsOf(shop.market, apiKeysTable).get(position(key.id)) ?? assert.fail();
   const restored = (status: typeof row.status) =>
-    keysTable.restored?.({ ...row, status }, counters(shop.market), 0).status;
+    apiKeysTable.restored?.({ ...row, status }, counters(shop.market), 0).status;
   assert.deepEqual([restored("active"), restored("revoked")], ["suspended", "revoked"]);
 });
 
 test("a point-in-time restore keeps the latest setting for hiding sales figures", () => {
   for (const hideSalesFigures of [true, false]) {
     const [earlier, newest] = [
-      closedShop({ hideSalesFigures: !hideSalesFigures }),
-      closedShop({ hideSalesFigures }),
+      shopWithApiKey({ hideSalesFigures: !hideSalesFigures }),
+      shopWithApiKey({ hideSalesFigures }),
     ];
     for (const command of access.rewind.carryOver(earlier.shop.market, newest.shop.market))
       earlier.run(command);
-    assert.equal(accessOf(earlier.shop.market).hideSalesFigures === true, hideSalesFigures);
+    assert.equal(accessSettingsOf(earlier.shop.market).hideSalesFigures === true, hideSalesFigures);
   }
 });

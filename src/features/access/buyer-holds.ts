@@ -9,7 +9,7 @@ import { putRow, removeRows, type Transaction } from "../../market/state/transac
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition, existingItemId, orderFields } from "../../market/values/field-codecs.ts";
 import { accessSince } from "../../market/versions.ts";
-import { accessOf } from "./tables.ts";
+import { accessSettingsOf } from "./tables.ts";
 
 /**
  * Maximum number of buyers whose hold times are tracked. At the limit, the buyer whose last hold is the oldest is
@@ -69,7 +69,7 @@ export const buyersTable = table({
 });
 
 function isUnexpired(market: Market, { until }: ItemHoldTime): boolean {
-  return market.ticks < until + accessOf(market).secondsPerItem;
+  return market.ticks < until + accessSettingsOf(market).secondsPerItem;
 }
 
 /** Returns the buyer's unexpired hold-time counters, keyed by item. */

@@ -12,7 +12,7 @@ import type { Transaction } from "../../market/state/transaction.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import { canBeShortened } from "../holds/change-hold.ts";
 import type { holds } from "../holds/feature.ts";
-import { inactiveRefusals } from "../holds/replies.ts";
+import { inactiveHoldRefusals } from "../holds/replies.ts";
 import { holdRules } from "../holds/requests.ts";
 import { currentHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick } from "../holds/tables.ts";
@@ -20,22 +20,22 @@ import { takenLines } from "../holds/taken-lines.ts";
 import { saleEndedRefusals } from "../orders/replies.ts";
 import { holdTimesOf, itemsPerBuyerMax, storeHoldTimes } from "./buyer-holds.ts";
 import { buyerLimit } from "./replies.ts";
-import { accessOf } from "./tables.ts";
+import { accessSettingsOf } from "./tables.ts";
 
 type HoldCommand<Kind> = Extract<OneOf<typeof holds.commands>, { readonly kind: Kind }>;
 type LimitRefusal = ValueOf<typeof buyerLimit>;
 
-const [holdNotFound] = inactiveRefusals;
+const [holdNotFound] = inactiveHoldRefusals;
 const notFound = { reason: "hold-not-found" } as const;
 
 /** Returns the per-buyer limits on held units and hold time. With access `open` both are 0, which means no limit. */
-function limitsOf(market: Market): { readonly units: number; readonly seconds: number } {
-  const { kind, unitsPerBuyer: units, secondsPerItem: seconds } = accessOf(market);
+function buyerLimitsOf(market: Market): { readonly units: number; readonly seconds: number } {
+  const { kind, unitsPerBuyer: units, secondsPerItem: seconds } = accessSettingsOf(market);
   return kind === "open" ? { units: 0, seconds: 0 } : { units, seconds };
 }
 
-function activeHolds(market: Market, customer: string): readonly HoldRow[] {
-  const all = indexOf(market, holdsTable).activeOf(customer);
+function activeHoldsOfBuyer(market: Market, customer: string): readonly HoldRow[] {
+  const all = indexOf(market, holdsTable).activeHoldsOf(customer);
   return all.filter((hold) => hold.customer === customer && hold.expires > market.ticks);
 }
 
@@ -44,14 +44,18 @@ function activeHold(market: Market, id: Hash128): HoldRow | undefined {
   return hold?.end === undefined ? hold : undefined;
 }
 
-const unitsIn = (lines: readonly { readonly quantity: number }[]): number =>
+const totalQuantity = (lines: readonly { readonly quantity: number }[]): number =>
   lines.reduce((sum, { quantity }) => sum + quantity, 0);
 
-export function unitsRefusal(market: Market, buyer: string, requested: number): LimitRefusal | undefined {
-  const { units: allowed } = limitsOf(market);
+export function checkBuyerUnitLimit(
+  market: Market,
+  buyer: string,
+  requested: number,
+): LimitRefusal | undefined {
+  const { units: allowed } = buyerLimitsOf(market);
   if (allowed === 0) return undefined;
-  const held = activeHolds(market, buyer);
-  const available = Math.max(0, allowed - unitsIn(held.flatMap(({ lines }) => lines)));
+  const held = activeHoldsOfBuyer(market, buyer);
+  const available = Math.max(0, allowed - totalQuantity(held.flatMap(({ lines }) => lines)));
   if (requested <= available) return undefined;
   const ticks = held.reduce((latest, { expires }) => Math.max(latest, expires - market.ticks), 1);
   return { reason: "buyer-limit", limit: "units", allowed, available, ticks };
@@ -68,7 +72,7 @@ function allowedTicks(
   requested: number,
   heldUntil = market.ticks + partialTick,
 ): number | LimitRefusal {
-  const { seconds: allowed } = limitsOf(market);
+  const { seconds: allowed } = buyerLimitsOf(market);
   if (allowed === 0 || market.ticks + requested + partialTick <= heldUntil) return requested;
   const kept = holdTimesOf(market, buyer);
   const available = itemsPerBuyerMax - kept.size;
@@ -102,16 +106,18 @@ function allowedTicks(
  * Returns the items that a hold is charged for, including the components of its bundles. Otherwise a buyer could hold a
  * shared component for ever by alternating between bundles.
  */
-const heldItems = ({ lines }: HoldRow): readonly ItemId[] => [...new Set(partsOf(lines).map(({ id }) => id))];
+const heldItemIds = ({ lines }: HoldRow): readonly ItemId[] => [
+  ...new Set(partsOf(lines).map(({ id }) => id)),
+];
 
-const withUsedItems = ({ id, links }: Item): readonly ItemId[] => [
+const itemAndComponentIds = ({ id, links }: Item): readonly ItemId[] => [
   id,
   ...(links?.uses ?? []).map((use) => use.id),
 ];
 
-function requestedItems(market: Market, { lines }: HoldCommand<"hold" | "change-hold">): readonly ItemId[] {
+function requestedItemIds(market: Market, { lines }: HoldCommand<"hold" | "change-hold">): readonly ItemId[] {
   const items = lines.flatMap(({ item }) => resolveItem(market, item) ?? []);
-  return items.flatMap(withUsedItems);
+  return items.flatMap(itemAndComponentIds);
 }
 
 /**
@@ -121,9 +127,9 @@ function requestedItems(market: Market, { lines }: HoldCommand<"hold" | "change-
 function chargeHoldTime(transaction: Transaction, buyer: string, id: Hash128): void {
   const { market } = transaction;
   const hold = activeHold(market, id);
-  if (hold === undefined || limitsOf(market).seconds === 0) return;
+  if (hold === undefined || buyerLimitsOf(market).seconds === 0) return;
   const kept = holdTimesOf(market, buyer);
-  for (const id of heldItems(hold)) {
+  for (const id of heldItemIds(hold)) {
     const { used = 0, until = 0 } = kept.get(id) ?? {};
     const added = hold.expires - Math.max(market.ticks, until);
     const hasRoom = kept.has(id) || kept.size < itemsPerBuyerMax;
@@ -141,8 +147,8 @@ function creditUnusedHoldTime(transaction: Transaction, hold: HoldRow): void {
   const { customer } = hold;
   const kept = customer === undefined ? undefined : holdTimesOf(market, customer);
   if (customer === undefined || kept === undefined || kept.size === 0) return;
-  const others = activeHolds(market, customer);
-  for (const id of heldItems(hold)) {
+  const others = activeHoldsOfBuyer(market, customer);
+  for (const id of heldItemIds(hold)) {
     const before = kept.get(id);
     if (before === undefined) continue;
     const holding = others.filter((other) => partsOf(other.lines).some((part) => part.id === id));
@@ -153,7 +159,10 @@ function creditUnusedHoldTime(transaction: Transaction, hold: HoldRow): void {
   storeHoldTimes(transaction, customer, kept);
 }
 
-function saleEndedRefusal(market: Market, { lines }: HoldRow): OneOf<typeof saleEndedRefusals> | undefined {
+function checkItemsStillOnSale(
+  market: Market,
+  { lines }: HoldRow,
+): OneOf<typeof saleEndedRefusals> | undefined {
   for (const [line, { id }] of lines.entries()) {
     const item = itemWithId(market, id);
     const { name } = item;
@@ -171,9 +180,9 @@ export const buyerLimits: Policy<HoldCommand<"hold">, typeof buyerLimit> = {
     const { market, actor: { buyer } = {} } = transaction;
     // A hold that exceeds the maximum duration is refused by the command, and not shortened.
     if (buyer === undefined || command.ticks > command.ticksMax) return decide(command);
-    const items = requestedItems(market, command);
+    const items = requestedItemIds(market, command);
     const ticks =
-      unitsRefusal(market, buyer, unitsIn(command.lines)) ??
+      checkBuyerUnitLimit(market, buyer, totalQuantity(command.lines)) ??
       allowedTicks(market, buyer, items, command.ticks);
     if (typeof ticks !== "number") return ticks;
     const result = decide({ ...command, customer: buyer, ticks });
@@ -196,9 +205,9 @@ export const ownerAndLimitsOnExtension: Policy<
     const hold = currentHold(market, command.hold);
     if (hold?.customer !== buyer) return notFound;
     if (hold.end !== undefined) return decide(command);
-    const items = heldItems(hold);
+    const items = heldItemIds(hold);
     const ticks =
-      saleEndedRefusal(market, hold) ?? allowedTicks(market, buyer, items, command.ticks, hold.expires);
+      checkItemsStillOnSale(market, hold) ?? allowedTicks(market, buyer, items, command.ticks, hold.expires);
     if (typeof ticks !== "number") return ticks;
     const result = decide({ ...command, ticks });
     if ("kind" in result) chargeHoldTime(transaction, buyer, command.hold);
@@ -207,7 +216,7 @@ export const ownerAndLimitsOnExtension: Policy<
 };
 
 /** Returns a refusal if the buyer may not hold the items until the hold expires. */
-function timeRefusal(
+function checkBuyerTimeLimit(
   market: Market,
   buyer: string,
   items: readonly ItemId[],
@@ -228,19 +237,19 @@ function withTimeLimit(
   command: HoldCommand<"change-hold">,
   hold: HoldRow,
 ): HoldCommand<"change-hold"> | LimitRefusal {
-  const { seconds } = limitsOf(market);
+  const { seconds } = buyerLimitsOf(market);
   if (seconds === 0) return command;
   if (!holdRules.of(market).limitsAddedUnits) {
-    const before = heldItems(hold);
-    const further = requestedItems(market, command).filter((id) => !before.includes(id));
-    return timeRefusal(market, buyer, further, hold) ?? command;
+    const before = heldItemIds(hold);
+    const further = requestedItemIds(market, command).filter((id) => !before.includes(id));
+    return checkBuyerTimeLimit(market, buyer, further, hold) ?? command;
   }
-  const added = takenLines(market, command.lines, hold).flatMap(({ item }) => withUsedItems(item));
+  const added = takenLines(market, command.lines, hold).flatMap(({ item }) => itemAndComponentIds(item));
   const left = hold.expires - market.ticks - partialTick;
   const ticksMax =
     canBeShortened(hold) || left > seconds
       ? allowedTicks(market, buyer, added, left)
-      : (timeRefusal(market, buyer, added, hold) ?? left);
+      : (checkBuyerTimeLimit(market, buyer, added, hold) ?? left);
   return typeof ticksMax === "number" ? { ...command, ticksMax } : ticksMax;
 }
 
@@ -258,10 +267,10 @@ export const ownerAndLimitsOnChange: Policy<
     const limited =
       buyer === undefined
         ? command
-        : (unitsRefusal(market, buyer, unitsIn(command.lines) - unitsIn(hold.lines)) ??
+        : (checkBuyerUnitLimit(market, buyer, totalQuantity(command.lines) - totalQuantity(hold.lines)) ??
           withTimeLimit(market, buyer, command, hold));
     const result = "reason" in limited ? limited : decide(limited);
-    if (!("kind" in result) || limitsOf(market).seconds === 0) return result;
+    if (!("kind" in result) || buyerLimitsOf(market).seconds === 0) return result;
     creditUnusedHoldTime(transaction, hold);
     if (buyer !== undefined) chargeHoldTime(transaction, buyer, command.hold);
     return result;
@@ -274,7 +283,7 @@ export const ownerOnly: Policy<AnyCommand & { readonly hold: Hash128 }, typeof h
   decide(transaction, command, decide) {
     const { market, actor: { buyer } = {} } = transaction;
     if (buyer !== undefined && currentHold(market, command.hold)?.customer !== buyer) return notFound;
-    const hold = limitsOf(market).seconds === 0 ? undefined : activeHold(market, command.hold);
+    const hold = buyerLimitsOf(market).seconds === 0 ? undefined : activeHold(market, command.hold);
     const result = decide(command);
     if (hold !== undefined && "kind" in result) creditUnusedHoldTime(transaction, hold);
     return result;

@@ -25,10 +25,10 @@ import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts"
 import {
   accessChanged,
   accessReply,
-  addedReply,
-  changedReply,
   keyAdded,
+  keyAddedReply,
   keyChanged,
+  keyChangedReply,
   keyNotFound,
   keyRevoked,
   tooManyKeys,
@@ -37,15 +37,15 @@ import {
 import {
   type AccessRow,
   accessKinds,
-  accessOf,
   accessRow,
+  accessSettingsOf,
   accessTable,
+  apiKeyRowsMax,
+  apiKeysMax,
+  apiKeysTable,
   figuresHiddenBit,
   type KeyRow,
   keyRow,
-  keyRowsMax,
-  keysMax,
-  keysTable,
   limitFields,
   publicKeyFields,
   rememberedRunsMax,
@@ -60,7 +60,7 @@ type AccessChange = Partial<Omit<AccessRow, "hideSalesFigures">> & { readonly hi
  * outdated.
  */
 function storeAccess(transaction: Transaction, changes: AccessChange): AccessRow {
-  const { hideSalesFigures, ...others } = { ...accessOf(transaction.market), ...changes };
+  const { hideSalesFigures, ...others } = { ...accessSettingsOf(transaction.market), ...changes };
   const access = {
     ...others,
     changed: transaction.market.position,
@@ -76,7 +76,7 @@ function storeKey(
   key: KeyRow,
 ): KeyRow {
   const { nonce: _, ...facts } = key;
-  putRow(transaction, keysTable, key);
+  putRow(transaction, apiKeysTable, key);
   storeAccess(transaction, {});
   recordChange<{ kind: string; key: RecordOf<typeof publicKeyFields> }>(transaction, change, { key: facts });
   return key;
@@ -89,16 +89,16 @@ const addKey = command({
   since: ({ scopes }) => (scopes.includes("fulfill") ? correctionsSince : accessSince),
   from: "client",
   body: { name: publicKeyFields.name, scopes: publicKeyFields.scopes, nonce: outsideBody(hash) },
-  replies: [addedReply],
+  replies: [keyAddedReply],
   refusals: [tooManyKeys],
   changes: [keyAdded],
   decide(transaction, { name, scopes, nonce }) {
     const { market, at } = transaction;
-    const keys = rowsOf(market, keysTable);
+    const keys = rowsOf(market, apiKeysTable);
     const revoked = keys.all(({ status }) => status === "revoked");
-    if (keys.size - revoked.length >= keysMax) return { reason: "too-many-keys" } as const;
-    if (keys.size >= keyRowsMax && revoked[0] !== undefined)
-      removeRows(transaction, keysTable, revoked[0].id);
+    if (keys.size - revoked.length >= apiKeysMax) return { reason: "too-many-keys" } as const;
+    if (keys.size >= apiKeyRowsMax && revoked[0] !== undefined)
+      removeRows(transaction, apiKeysTable, revoked[0].id);
     const key = storeKey(transaction, keyAdded, {
       id: market.position,
       name,
@@ -119,11 +119,11 @@ const changeKey = command({
   code: 35,
   from: "client",
   body: { key: varint<Position>(), status: choice(["revoked", "active"]) },
-  replies: [changedReply],
+  replies: [keyChangedReply],
   refusals: [keyNotFound, keyRevoked],
   changes: [keyChanged],
   decide(transaction, { key: id, status }) {
-    const key = rowsOf(transaction.market, keysTable).get(id);
+    const key = rowsOf(transaction.market, apiKeysTable).get(id);
     if (key === undefined) return { reason: "key-not-found" } as const;
     if (key.status === status) return { kind: "key-changed", key } as const;
     if (key.status === "revoked") return { reason: "key-revoked" } as const;
@@ -184,7 +184,7 @@ const startAccess = command({
   refusals: [],
   changes: [accessChanged],
   decide(transaction, { access: requested, run, isMinimum }) {
-    const before = accessOf(transaction.market);
+    const before = accessSettingsOf(transaction.market);
     if (before.runs.includes(run)) return;
     const isStricter = accessKinds.indexOf(before.kind) > accessKinds.indexOf(requested);
     const kind = isMinimum && isStricter ? before.kind : requested;
@@ -197,7 +197,7 @@ const startAccess = command({
 /** Everything that a front-end needs to authorise a request. */
 export const accessState = record("the access and its keys", {
   access: accessRow,
-  keys: list(keyRow, 0, keyRowsMax, "a number of keys"),
+  keys: list(keyRow, 0, apiKeyRowsMax, "a number of keys"),
 });
 
 const accessQuery = query({
@@ -205,7 +205,7 @@ const accessQuery = query({
   code: 20,
   fields: {},
   row: accessState,
-  run: (market) => [{ access: accessOf(market), keys: rowsOf(market, keysTable).all() }],
+  run: (market) => [{ access: accessSettingsOf(market), keys: rowsOf(market, apiKeysTable).all() }],
 });
 
 /**
@@ -214,15 +214,15 @@ const accessQuery = query({
  */
 function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
   const settingsOf = (of: Market): AccessChange => {
-    const { id: _, changed: _changed, runs: _runs, ...settings } = accessOf(of);
-    return accessOf(market).hideSalesFigures ? { hideSalesFigures: false, ...settings } : settings;
+    const { id: _, changed: _changed, runs: _runs, ...settings } = accessSettingsOf(of);
+    return accessSettingsOf(market).hideSalesFigures ? { hideSalesFigures: false, ...settings } : settings;
   };
   const changes = settingsOf(newest);
   const isSame = JSON.stringify(changes) === JSON.stringify(settingsOf(market));
   // Only revoked keys are ever deleted, so a missing key counts as revoked.
   const isRevoked = (id: Position): boolean =>
-    (rowsOf(newest, keysTable).get(id)?.status ?? "revoked") === "revoked";
-  const revoked = rowsOf(market, keysTable).all(({ id, status }) => status !== "revoked" && isRevoked(id));
+    (rowsOf(newest, apiKeysTable).get(id)?.status ?? "revoked") === "revoked";
+  const revoked = rowsOf(market, apiKeysTable).all(({ id, status }) => status !== "revoked" && isRevoked(id));
   const setting = { kind: "set-access", changes };
   return [
     ...(isSame ? [] : [setting]),
@@ -232,7 +232,7 @@ function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
 
 export const access = {
   name: "access",
-  tables: [accessTable, keysTable, buyersTable],
+  tables: [accessTable, apiKeysTable, buyersTable],
   commands: [addKey, changeKey, setAccess, startAccess],
   queries: [accessQuery],
   subcommands: accessSubcommands,
@@ -242,7 +242,7 @@ export const access = {
   rewind: { carryOver },
   gate: {
     state(market) {
-      const { changed, kind, hideSalesFigures } = accessOf(market);
+      const { changed, kind, hideSalesFigures } = accessSettingsOf(market);
       const level = accessKinds.indexOf(kind);
       if (hideSalesFigures) return { changed, level: level | figuresHiddenBit, rules: integritySince };
       return { changed, level, rules: kind === "open" ? 1 : accessSince };
@@ -252,8 +252,8 @@ export const access = {
     admits(market, { kind, id, by }) {
       // `forget-customer` is the only command from a client that has no request id.
       const isRequest = id !== undefined || kind === "forget-customer";
-      if (by?.key === undefined) return !isRequest || accessOf(market).kind === "open";
-      return by.key.id === 0 || rowsOf(market, keysTable).get(by.key.id)?.status === "active";
+      if (by?.key === undefined) return !isRequest || accessSettingsOf(market).kind === "open";
+      return by.key.id === 0 || rowsOf(market, apiKeysTable).get(by.key.id)?.status === "active";
     },
   },
 } as const satisfies Feature;

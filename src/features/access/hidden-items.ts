@@ -21,14 +21,14 @@ const [shortage] = stockRefusals;
 type Shortage = ValueOf<typeof shortage>;
 type RefusalWithItem = Shortage | ValueOf<typeof unknownItem>;
 
-const namesItem = (decision: AnyDecision): decision is RefusalWithItem =>
+const isRefusalAboutItem = (decision: AnyDecision): decision is RefusalWithItem =>
   "reason" in decision && (decision.reason === "insufficient-stock" || decision.reason === "item-not-found");
 
 /**
  * If a hidden component is short, rewrites the refusal in terms of the requested bundle, so that the component is not
  * revealed.
  */
-function visibleShortage(market: Market, refusal: Shortage, reference: ItemReference): Shortage {
+function hideComponentInShortage(market: Market, refusal: Shortage, reference: ItemReference): Shortage {
   const item = resolveItem(market, reference);
   const use = item?.links?.uses?.find(({ id }) => id === refusal.id);
   if (item === undefined || use === undefined || !isHidden(itemWithId(market, use.id))) return refusal;
@@ -59,12 +59,12 @@ export const hiddenLines: Policy<
     }
     const result = decide({ ...command, lines });
     const refusal: AnyDecision = result;
-    if (!namesItem(refusal)) return result;
+    if (!isRefusalAboutItem(refusal)) return result;
     const reference = command.lines[refusal.line ?? -1]?.item;
     if (reference === undefined) return result;
     return refusal.reason === "item-not-found"
       ? { ...refusal, item: referenceText(reference) }
-      : visibleShortage(market, refusal, reference);
+      : hideComponentInShortage(market, refusal, reference);
   },
 };
 

@@ -5,9 +5,10 @@ import { choice, integer, quoteForMessage, texts } from "../../lib/command-line/
 import type { Settings } from "../../lib/command-line/setting.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 import { bad } from "../../lib/event.ts";
-import { accessKinds, limitMax, scopes } from "./tables.ts";
+import { accessKinds, accessLimitMax, scopes } from "./tables.ts";
 
-const limit = (placeholder: string, help: string) => integer(`${placeholder}|off`, [1, limitMax], help);
+const limitFlag = (placeholder: string, help: string) =>
+  integer(`${placeholder}|off`, [1, accessLimitMax], help);
 
 export const accessSubcommands = {
   access: {
@@ -16,13 +17,13 @@ export const accessSubcommands = {
     flags: {
       data,
       json,
-      "requests-per-buyer": limit("N", "requests per second that a front-end accepts from one buyer"),
-      "requests-per-address": limit(
+      "requests-per-buyer": limitFlag("N", "requests per second that a front-end accepts from one buyer"),
+      "requests-per-address": limitFlag(
         "N",
         "requests per second that a front-end accepts from strangers at one address",
       ),
-      "units-per-buyer": limit("N", "units that a buyer can hold at once"),
-      "seconds-per-item": limit("SECONDS", "how long a buyer can keep an item through repeated holds"),
+      "units-per-buyer": limitFlag("N", "units that a buyer can hold at once"),
+      "seconds-per-item": limitFlag("SECONDS", "how long a buyer can keep an item through repeated holds"),
       "sales-figures": choice(["shown", "hidden"], "whether strangers and buyers see how much was sold"),
     },
     notes: [
@@ -41,9 +42,9 @@ export const accessSubcommands = {
   },
 } satisfies Record<string, Subcommand>;
 
-const proxies = texts("ADDRESS[/BITS]", "a proxy whose X-Forwarded-For says where a request comes from");
+const proxiesFlag = texts("ADDRESS[/BITS]", "a proxy whose X-Forwarded-For says where a request comes from");
 
-function isRange(text: string): boolean {
+function isAddressRange(text: string): boolean {
   const [, address = "", bits = "0"] = /^([\da-f.:]+)(?:\/(\d+))?$/i.exec(text) ?? [];
   if (address.includes(":")) return Number(bits) <= 128 && URL.canParse(`http://[${address}]`);
   const parts = address.split(".");
@@ -65,9 +66,9 @@ export const accessSettings = {
   },
   trustedProxies: {
     flag: "trust-proxy",
-    ...proxies,
+    ...proxiesFlag,
     parse(name: string, given: string) {
-      if (isRange(given)) return proxies.parse(name, given);
+      if (isAddressRange(given)) return proxiesFlag.parse(name, given);
       throw usageFailure(
         `--${name} must be an IP address, or a range such as 10.0.0.0/8, not ${quoteForMessage(given)}.`,
       );

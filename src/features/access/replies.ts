@@ -26,8 +26,8 @@ const keyReply = <const Kind extends string>(kind: Kind, code: number) =>
     describe: ({ key }) => `key ${key.id} is ${key.status}`,
   });
 
-export const addedReply = keyReply("key-added", 42);
-export const changedReply = keyReply("key-changed", 43);
+export const keyAddedReply = keyReply("key-added", 42);
+export const keyChangedReply = keyReply("key-changed", 43);
 
 export const accessReply = reply({
   kind: "access",

@@ -29,13 +29,13 @@ export const figuresHiddenBit = 64;
 export const scopes = ["read", "checkout", "stock", "admin", "fulfill"] as const;
 
 /** Maximum number of API keys that are not revoked. */
-export const keysMax = 200;
+export const apiKeysMax = 200;
 /** Maximum number of stored API keys, including revoked ones. Beyond it, the oldest revoked key is deleted. */
-export const keyRowsMax = 500;
+export const apiKeyRowsMax = 500;
 export const rememberedRunsMax = 64;
-export const limitMax = 1_000_000;
+export const accessLimitMax = 1_000_000;
 
-const limit = integer(0, limitMax, "a limit");
+const limit = integer(0, accessLimitMax, "a limit");
 
 /** These limits do not apply to an open market. The value 0 disables a limit. */
 export const limitFields = {
@@ -48,7 +48,7 @@ export const limitFields = {
   secondsPerItem: limit,
 };
 
-const firstAccessRow = record("the access", {
+const originalAccessRow = record("the access", {
   /** There is only one row. */
   id: integer(1, 1, "the row's id"),
   kind: choice(accessKinds),
@@ -58,7 +58,9 @@ const firstAccessRow = record("the access", {
   /** The ids of the latest runs of `up` that have applied their `--access` flag, so that no run applies it twice. */
   runs: list(varint(), 0, rememberedRunsMax, "a number of runs"),
 });
-export const accessRow = extendedRecord(firstAccessRow, 1, { hideSalesFigures: optional(1, constant(true)) });
+export const accessRow = extendedRecord(originalAccessRow, 1, {
+  hideSalesFigures: optional(1, constant(true)),
+});
 export type AccessRow = Described<typeof accessRow>;
 
 /**
@@ -85,7 +87,7 @@ export const accessTable = table({
   key: ["id"],
 });
 
-export const accessOf = (market: Market): AccessRow =>
+export const accessSettingsOf = (market: Market): AccessRow =>
   rowsOf(market, accessTable).get(1) ??
   (market.definition?.hideSalesFigures ? { ...defaultAccess, hideSalesFigures: true } : defaultAccess);
 
@@ -108,14 +110,14 @@ export const keyRow = record("a key", {
 });
 export type KeyRow = Described<typeof keyRow>;
 
-export const keysTable = table({
+export const apiKeysTable = table({
   name: "api_keys",
   since: accessSince,
   code: 13,
   row: keyRow,
   key: ["id"],
   problem: (rows, { position }) =>
-    rows.length > keyRowsMax || rows.some(({ id }) => id > position)
+    rows.length > apiKeyRowsMax || rows.some(({ id }) => id > position)
       ? "the state has too many API keys, or an API key is newer than the state"
       : undefined,
   // A restore suspends the key, because it may have been revoked after the backup was taken.

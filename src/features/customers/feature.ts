@@ -15,15 +15,15 @@ import { journalSince } from "../../market/versions.ts";
 import { forgetCustomer } from "./forget-customer.ts";
 import {
   customerRules,
-  forgetEndedSales,
+  evictCountsOfEndedSales,
   mergePurchases,
   productPurchasesTable,
-  purchaseCounts,
+  purchaseRowCount,
   purchasesTable,
 } from "./purchases.ts";
 import { customerSubcommands } from "./subcommands.ts";
 
-const forget = command({
+const forgetCustomerCommand = command({
   kind: "forget-customer",
   code: 19,
   since: journalSince,
@@ -52,18 +52,18 @@ export const customers = {
   name: "customers",
   rules: customerRules,
   tables: [purchasesTable, productPurchasesTable],
-  commands: [forget],
+  commands: [forgetCustomerCommand],
   queries: [],
   subcommands: customerSubcommands,
-  tick: { changes: [], affects: noItems, run: forgetEndedSales },
+  tick: { changes: [], affects: noItems, run: evictCountsOfEndedSales },
   adopted(transaction, rules) {
     const [before, now] = [customerRules.of({ rules }), customerRules.of(transaction.market)];
     if (now.comparesCustomerKeys && !before.comparesCustomerKeys) mergePurchases(transaction);
   },
   rewind: {
     repeat({ nextOrder, position }, later) {
-      if (later.kind !== forget.name) return undefined;
-      const { kind, customer, orders, changes } = later as ValueOf<typeof forget>;
+      if (later.kind !== forgetCustomerCommand.name) return undefined;
+      const { kind, customer, orders, changes } = later as ValueOf<typeof forgetCustomerCommand>;
       const earlier = {
         orders: orders.filter((number) => number < nextOrder),
         changes: changes.filter((at) => at <= position),
@@ -74,7 +74,7 @@ export const customers = {
   gauges: {
     bazaar_purchase_counts: {
       help: "Pairs of a customer and an item or product with maxPerCustomer.",
-      of: purchaseCounts,
+      of: purchaseRowCount,
     },
   },
 } as const satisfies Feature;

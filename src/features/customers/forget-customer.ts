@@ -12,9 +12,9 @@ import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { PersonalRow } from "../../market/changes/change.ts";
 import {
   customerErased,
+  eraseFromJournalRow,
   erasureFields,
-  journalWithout,
-  personalRow,
+  personalRowOf,
   withoutCustomer,
 } from "../../market/changes/erased-rows.ts";
 import { rowsOf } from "../../market/state/market.ts";
@@ -22,8 +22,8 @@ import type { Transaction } from "../../market/state/transaction.ts";
 import {
   eraseFromJournal,
   eraseFromOrder,
-  journalRow,
-  orderState,
+  loadJournalRow,
+  loadOrderState,
   putRow,
   recordChange,
 } from "../../market/state/transaction.ts";
@@ -46,7 +46,7 @@ export function forgetCustomer(
     (row.rank ?? row.position) <= positionBefore;
   const orders: OrderNumber[] = [];
   for (const number of listedOrders) {
-    const order = orderState(transaction, number)?.order;
+    const order = loadOrderState(transaction, number)?.order;
     if (order === undefined || !isTheirs(order)) continue;
     eraseFromOrder(transaction, order, withoutCustomer(order));
     orders.push(number);
@@ -62,12 +62,12 @@ export function forgetCustomer(
   }
   const changes: Position[] = [];
   for (const position of listedChanges) {
-    const row = position > positionBefore ? undefined : journalRow(transaction, position);
-    const theirs = (row?.entries ?? []).map((change) => personalRow(schema, change)).filter(isTheirs);
+    const row = position > positionBefore ? undefined : loadJournalRow(transaction, position);
+    const theirs = (row?.entries ?? []).map((change) => personalRowOf(schema, change)).filter(isTheirs);
     if (row === undefined || theirs.length === 0) continue;
     const found = new Set(theirs.map((each) => each.position));
     for (const each of found) rows.add(each);
-    eraseFromJournal(transaction, row, journalWithout(schema, row, found));
+    eraseFromJournal(transaction, row, eraseFromJournalRow(schema, row, found));
     changes.push(position);
   }
   resetPurchases(transaction, id);

@@ -21,7 +21,7 @@ export interface LimitSubject {
   readonly product?: string;
 }
 
-function addSubjects(subjects: LimitSubject[], item: Item): void {
+function addItemAndProduct(subjects: LimitSubject[], item: Item): void {
   if (item.terms !== undefined) subjects.push({ key: item.id, terms: item.terms, item });
   const { name, terms } = item.links?.product ?? {};
   if (name !== undefined && terms !== undefined && !subjects.some(({ product }) => product === name))
@@ -34,8 +34,8 @@ function addSubjects(subjects: LimitSubject[], item: Item): void {
  */
 export function limitSubjectsOf(market: Market, { id, uses = [] }: OrderLine): readonly LimitSubject[] {
   const subjects: LimitSubject[] = [];
-  addSubjects(subjects, itemWithId(market, id));
-  for (const use of uses) if (use.covered) addSubjects(subjects, itemWithId(market, use.id));
+  addItemAndProduct(subjects, itemWithId(market, id));
+  for (const use of uses) if (use.covered) addItemAndProduct(subjects, itemWithId(market, use.id));
   return subjects;
 }
 
@@ -44,7 +44,11 @@ export function limitSubjectsOf(market: Market, { id, uses = [] }: OrderLine): r
  * have been counted at that position. Each variant has its own `countedSince`, because it may have joined its product
  * later.
  */
-function belongsTo({ item: own, product }: LimitSubject, item: Item, takenAt: number | undefined): boolean {
+function countsTowardsSubject(
+  { item: own, product }: LimitSubject,
+  item: Item,
+  takenAt: number | undefined,
+): boolean {
   const link = item.links?.product;
   if (product === undefined ? item !== own : link?.name !== product) return false;
   const since = (product === undefined ? item : link)?.terms?.countedSince;
@@ -64,6 +68,6 @@ export function limitedUnitsPerUnit(
 ): number {
   let used = 0;
   for (const use of uses)
-    if (use.covered && belongsTo(subject, itemWithId(market, use.id), takenAt)) used += use.units;
-  return Math.max(used, belongsTo(subject, itemWithId(market, id), takenAt) ? 1 : 0);
+    if (use.covered && countsTowardsSubject(subject, itemWithId(market, use.id), takenAt)) used += use.units;
+  return Math.max(used, countsTowardsSubject(subject, itemWithId(market, id), takenAt) ? 1 : 0);
 }

@@ -1,6 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { at, goods, named, openShop, order, Shop, tick, underKey } from "../../app/fixture.test-support.ts";
+import {
+  at,
+  goods,
+  idempotencyKeyId,
+  named,
+  openShop,
+  order,
+  Shop,
+  tick,
+} from "../../app/fixture.test-support.ts";
 import { restoreMarket } from "../../app/schema.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { orderNumber } from "../../lib/units.ts";
@@ -13,14 +22,14 @@ function limitedShop(rules?: number) {
   const shop = openShop(goods, rules);
   let key = 0;
   const setTerms = (name: string, terms: TermsChange) =>
-    shop.runOne({ kind: "edit-item", id: underKey(key++), item: { kind: "name", name }, terms });
+    shop.runOne({ kind: "edit-item", id: idempotencyKeyId(key++), item: { kind: "name", name }, terms });
   const buy = (name: string, customer: string, quantity = 1): string => {
-    const reply = shop.runOne({ ...order(underKey(key++), "buy", named(name, quantity)), customer });
+    const reply = shop.runOne({ ...order(idempotencyKeyId(key++), "buy", named(name, quantity)), customer });
     assert.equal(formatHash(counters(shop.market).hash), shop.recomputedHash());
     return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
   };
   const cancel = (number: number) =>
-    shop.runOne({ kind: "cancel", id: underKey(key++), order: orderNumber(number) });
+    shop.runOne({ kind: "cancel", id: idempotencyKeyId(key++), order: orderNumber(number) });
   for (const name of ["Lamp", "Rope"]) setTerms(name, { maxPerCustomer: 2 });
   return { shop, setTerms, buy, cancel };
 }

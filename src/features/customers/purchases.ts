@@ -70,24 +70,30 @@ export function customerId(market: Market, customer: string): string {
   return customerRules.of(market).comparesCustomerKeys ? customerKey(customer) : customer;
 }
 
-const countsOf = (limited: LimitKey): Table<{ readonly units: number }> =>
+const purchaseTableFor = (limited: LimitKey): Table<{ readonly units: number }> =>
   typeof limited === "number" ? purchasesTable : productPurchasesTable;
 
 export function unitsBought(market: Market, limited: LimitKey, customer: string): number {
-  return rowsOf(market, countsOf(limited)).get(limited, customerId(market, customer))?.units ?? 0;
+  return rowsOf(market, purchaseTableFor(limited)).get(limited, customerId(market, customer))?.units ?? 0;
 }
 
-export const purchaseCounts = (market: Market): number =>
+export const purchaseRowCount = (market: Market): number =>
   rowsOf(market, purchasesTable).size + rowsOf(market, productPurchasesTable).size;
 
 export const isPurchaseTableFull = (market: Market): boolean =>
-  purchaseCounts(market) >= customerRules.of(market).purchaseCountsMax;
+  purchaseRowCount(market) >= customerRules.of(market).purchaseCountsMax;
 
-function addUnits(transaction: Transaction, limited: LimitKey, customer: string, more: number): void {
-  const units = (rowsOf(transaction.market, countsOf(limited)).get(limited, customer)?.units ?? 0) + more;
+function addToPurchaseCount(
+  transaction: Transaction,
+  limited: LimitKey,
+  customer: string,
+  more: number,
+): void {
+  const units =
+    (rowsOf(transaction.market, purchaseTableFor(limited)).get(limited, customer)?.units ?? 0) + more;
   // The result can be negative if the count was reset after the units were taken, by an erasure or at the end of a
   // sale.
-  if (units <= 0) removeRows(transaction, countsOf(limited), limited, customer);
+  if (units <= 0) removeRows(transaction, purchaseTableFor(limited), limited, customer);
   else if (typeof limited === "number")
     putRow(transaction, purchasesTable, { item: limited, customer, units });
   else putRow(transaction, productPurchasesTable, { product: limited, customer, units });
@@ -98,7 +104,7 @@ function addUnits(transaction: Transaction, limited: LimitKey, customer: string,
  * at which the customer took the units; limits that were set later do not count them. With `countedAt`, limits that
  * existed at that position are skipped, because they have already counted these units.
  */
-export function countLines(
+export function countPurchases(
   transaction: Transaction,
   lines: readonly OrderLine[],
   given: string | undefined,
@@ -114,7 +120,12 @@ export function countLines(
         limitedUnitsPerUnit(market, subject, line, since) -
         limitedUnitsPerUnit(market, subject, line, countedAt);
       if (weight > 0)
-        addUnits(transaction, subject.key, customerId(market, given), sign * weight * line.quantity);
+        addToPurchaseCount(
+          transaction,
+          subject.key,
+          customerId(market, given),
+          sign * weight * line.quantity,
+        );
     }
   }
 }
@@ -130,7 +141,7 @@ export function resetPurchases(transaction: Transaction, customer: string): void
  * Deletes the purchase counts of a product that has lost its last variant, so that a new product of that name starts at
  * zero.
  */
-export function forgetEndedProduct(transaction: Transaction, name: string): void {
+export function deleteCountsOfEmptyProduct(transaction: Transaction, name: string): void {
   const product = foldName(name);
   if (
     !transaction.market.variants.has(product) &&
@@ -145,7 +156,7 @@ export function movePurchases(transaction: Transaction, from: string, to: string
   if (former === product) return;
   for (const row of rowsOf(transaction.market, productPurchasesTable).groups.get(former)?.values() ?? [])
     putRow(transaction, productPurchasesTable, { ...row, product });
-  forgetEndedProduct(transaction, former);
+  deleteCountsOfEmptyProduct(transaction, former);
 }
 
 /**
@@ -158,7 +169,7 @@ export function mergePurchases(transaction: Transaction): void {
   );
   for (const { item, customer, units } of misspelled) {
     removeRows(transaction, purchasesTable, item, customer);
-    addUnits(transaction, item, customerKey(customer), units);
+    addToPurchaseCount(transaction, item, customerKey(customer), units);
   }
 }
 
@@ -167,10 +178,10 @@ export function mergePurchases(transaction: Transaction): void {
  * or no longer limited, oldest items first. It deletes no more than needed, because a sale may reopen, or may only seem
  * to have ended because a clock is wrong.
  */
-export function forgetEndedSales(transaction: Transaction): void {
+export function evictCountsOfEndedSales(transaction: Transaction): void {
   const { market } = transaction;
   const { purchaseCountsKept } = customerRules.of(market);
-  if (purchaseCounts(market) <= purchaseCountsKept) return;
+  if (purchaseRowCount(market) <= purchaseCountsKept) return;
   const hasEnded = (limited: LimitKey): boolean => {
     const items = typeof limited === "number" ? [itemWithId(market, limited)] : variantsOf(market, limited);
     const terms = typeof limited === "number" ? items[0]?.terms : items[0]?.links?.product?.terms;
@@ -185,5 +196,6 @@ export function forgetEndedSales(transaction: Transaction): void {
   ) as ItemId[];
   const products = Array.from(rowsOf(market, productPurchasesTable).groups.keys(), String).sort();
   for (const limited of [...items, ...products].filter(hasEnded))
-    if (purchaseCounts(market) > purchaseCountsKept) removeRows(transaction, countsOf(limited), limited);
+    if (purchaseRowCount(market) > purchaseCountsKept)
+      removeRows(transaction, purchaseTableFor(limited), limited);
 }

@@ -10,8 +10,8 @@ import { mergeMetadata, metadataChange, metadataProblem } from "../../market/val
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { metadataTooLarge } from "../orders/amendments.ts";
-import { growthRefusal } from "./change-hold.ts";
-import { describeHold, holdReply, holdRevised, inactiveRefusals, limitRefusals } from "./replies.ts";
+import { checkHoldGrowth } from "./change-hold.ts";
+import { describeHold, holdLimitRefusals, holdReply, holdRevised, inactiveHoldRefusals } from "./replies.ts";
 import { findActiveHold } from "./rules.ts";
 import { holdsTable, withMetadata } from "./tables.ts";
 
@@ -25,7 +25,7 @@ export const annotateHold = command({
   affects: noItems,
   work: unknownLinesWork,
   replies: [holdReply],
-  refusals: [...inactiveRefusals, limitRefusals[0], metadataTooLarge],
+  refusals: [...inactiveHoldRefusals, holdLimitRefusals[0], metadataTooLarge],
   changes: [holdRevised],
   decide(transaction, request) {
     const before = findActiveHold(transaction.market, request.hold);
@@ -33,7 +33,7 @@ export const annotateHold = command({
     const metadata = mergeMetadata(before.marks?.metadata, request.metadata);
     if (metadata && metadataProblem(metadata)) return { reason: "metadata-too-large" } as const;
     const hold = withMetadata(before, metadata);
-    const tooLarge = growthRefusal(transaction.market, before, hold);
+    const tooLarge = checkHoldGrowth(transaction.market, before, hold);
     if (tooLarge !== undefined) return tooLarge;
     putRow(transaction, holdsTable, hold);
     recordChange(transaction, holdRevised, { hold, before: hold.lines });

@@ -13,24 +13,31 @@ import { putRow, recordChange, type Transaction } from "../../market/state/trans
 import { moveLine } from "../../market/stock/ledger.ts";
 import { joinLines, type OrderLine, partsOf, sliceLine } from "../../market/tables/order-line.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { countLines } from "../customers/purchases.ts";
+import { countPurchases } from "../customers/purchases.ts";
 import { type LineRequest, orderRules, type Sourcing } from "../orders/order-request.ts";
-import { selectLines, totalOf } from "../orders/place-order.ts";
+import { checkAndAllocateLines, totalPriceOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
-import { versionRefusal } from "./confirmation.ts";
+import { checkHoldVersion } from "./confirmation.ts";
 import {
   type holdCannotGrow,
   type holdChanged,
+  type holdLimitRefusals,
   holdRevised,
-  type inactiveRefusals,
-  type limitRefusals,
+  type inactiveHoldRefusals,
 } from "./replies.ts";
-import { type changeBody, holdRules } from "./requests.ts";
+import { type changeHoldBody, holdRules } from "./requests.ts";
 import { findActiveHold, type HoldDecision } from "./rules.ts";
-import { countedAt, type HoldRow, holdsTable, partialTick, sizeOf, versionOf } from "./tables.ts";
+import {
+  type HoldRow,
+  holdSizeInLines,
+  holdsTable,
+  holdVersion,
+  partialTick,
+  purchasesCountedAt,
+} from "./tables.ts";
 
 type Refusal =
-  | OneOf<typeof lineRefusals | typeof inactiveRefusals | typeof limitRefusals>
+  | OneOf<typeof lineRefusals | typeof inactiveHoldRefusals | typeof holdLimitRefusals>
   | ValueOf<typeof holdChanged | typeof holdCannotGrow>;
 
 /** A requested line, split into the units that the hold already has and the units that must be added. */
@@ -41,12 +48,12 @@ interface LineMatch {
 
 export function changeHold(
   transaction: Transaction,
-  request: RecordOf<typeof changeBody>,
+  request: RecordOf<typeof changeHoldBody>,
 ): HoldDecision | Refusal {
   const { market } = transaction;
   const hold = findActiveHold(market, request.hold);
   if ("reason" in hold) return hold;
-  const outdated = request.version === undefined ? undefined : versionRefusal(hold, request);
+  const outdated = request.version === undefined ? undefined : checkHoldVersion(hold, request);
   if (outdated !== undefined) return outdated;
   const matched = matchLines(market, hold.lines, request.lines);
   if ("reason" in matched) return matched;
@@ -59,28 +66,33 @@ export function changeHold(
     return { reason: "hold-too-large", requested, available: request.unitsMax };
   const expires = wanted.length === 0 ? hold.expires : expiryAfterAdding(market, hold, request.ticksMax);
   if (typeof expires !== "number") return expires;
-  const basket = { kept, dropped, since: countedAt(hold) };
-  const sourcing = sourcingOf(hold, kept);
-  const added = selectLines(market, "buy", { ...hold, lines: wanted, ...(sourcing && { sourcing }) }, basket);
+  const basket = { kept, dropped, since: purchasesCountedAt(hold) };
+  const sourcing = sourcingForAddedUnits(hold, kept);
+  const added = checkAndAllocateLines(
+    market,
+    "buy",
+    { ...hold, lines: wanted, ...(sourcing && { sourcing }) },
+    basket,
+  );
   if ("reason" in added) return withRequestLineIndex(added, matches);
   const unplaced = [...added];
   const lines = matches.flatMap((match) =>
     joinLines([...match.kept, ...unplaced.splice(0, match.added ? 1 : 0)]),
   );
-  const tooLarge = sizeRefusal(market, hold, lines);
+  const tooLarge = checkHoldSize(market, hold, lines);
   if (tooLarge !== undefined) return tooLarge;
   for (const line of dropped) moveLine(transaction, line, "held", "free");
   for (const line of added) moveLine(transaction, line, "free", "held");
   // Recount all lines, because a purchase limit may be newer than the hold.
-  countLines(transaction, hold.lines, hold.customer, -1, basket.since);
-  countLines(transaction, lines, hold.customer, 1, market.position);
+  countPurchases(transaction, hold.lines, hold.customer, -1, basket.since);
+  countPurchases(transaction, lines, hold.customer, 1, market.position);
   const changed: HoldRow = {
     ...hold,
     shape: lines.length === 1 ? hold.shape : "lines",
     lines,
     expires,
-    totalMinor: totalOf(lines),
-    revision: { version: versionOf(hold) + 1, position: market.position },
+    totalMinor: totalPriceOf(lines),
+    revision: { version: holdVersion(hold) + 1, position: market.position },
   };
   putRow(transaction, holdsTable, changed);
   recordChange(transaction, holdRevised, { hold: changed, before: hold.lines });
@@ -136,7 +148,7 @@ function matchLines(
  * Decides from which locations added units may come. If the hold must come from one location, that is the location of
  * its existing units.
  */
-function sourcingOf({ sourcing }: HoldRow, kept: readonly OrderLine[]): Sourcing | undefined {
+function sourcingForAddedUnits({ sourcing }: HoldRow, kept: readonly OrderLine[]): Sourcing | undefined {
   const part = sourcing?.isWhole ? partsOf(kept).find(({ isUnstocked }) => !isUnstocked) : undefined;
   return part === undefined ? sourcing : { isWhole: true, from: [part.location ?? defaultLocation] };
 }
@@ -148,21 +160,22 @@ function withRequestLineIndex(refusal: Refusal, matches: readonly LineMatch[]): 
   return { ...refusal, line: adding[refusal.line] ?? 0 };
 }
 
-function sizeRefusal(market: Market, hold: HoldRow, lines: readonly OrderLine[]): Refusal | undefined {
+function checkHoldSize(market: Market, hold: HoldRow, lines: readonly OrderLine[]): Refusal | undefined {
   const parts = partsOf(lines).length;
   if (lines.length > requestLimits.linesPerOrder) return { reason: "out-of-range", what: "lines" };
   if (parts > requestLimits.partsPerOrder) return { reason: "out-of-range", what: "parts" };
-  if (totalOf(lines) > orderRules.of(market).totalMinorMax) return { reason: "out-of-range", what: "total" };
-  return growthRefusal(market, hold, { ...hold, lines });
+  if (totalPriceOf(lines) > orderRules.of(market).totalMinorMax)
+    return { reason: "out-of-range", what: "total" };
+  return checkHoldGrowth(market, hold, { ...hold, lines });
 }
 
 /** Refuses a change of a hold that would exceed the market's limit on the total lines of active holds. */
-export function growthRefusal(
+export function checkHoldGrowth(
   market: Market,
   before: HoldRow,
   after: HoldRow,
 ): { readonly reason: "too-many-holds" } | undefined {
-  const growth = sizeOf(after) - sizeOf(before);
+  const growth = holdSizeInLines(after) - holdSizeInLines(before);
   const room = holdRules.of(market).activeHoldLinesMax - indexOf(market, holdsTable).active.lines;
   return growth > Math.max(0, room) ? { reason: "too-many-holds" } : undefined;
 }

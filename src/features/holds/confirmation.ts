@@ -13,15 +13,15 @@ import {
 } from "../orders/place-order.ts";
 import type { holdChanged } from "./replies.ts";
 import { type confirmationBody, type expectedHoldFields, holdRules } from "./requests.ts";
-import { type HoldRow, versionOf } from "./tables.ts";
+import { type HoldRow, holdVersion } from "./tables.ts";
 
 export type Confirmation = RecordOf<typeof confirmationBody>;
 type HoldChangedRefusal = ValueOf<typeof holdChanged>;
-export type Mismatch = HoldChangedRefusal | InvalidAdjustments;
+export type ConfirmationMismatch = HoldChangedRefusal | InvalidAdjustments;
 
 export const holdChangedRefusal = (hold: HoldRow): HoldChangedRefusal => ({
   reason: "hold-changed",
-  version: versionOf(hold),
+  version: holdVersion(hold),
   totalMinor: hold.totalMinor,
 });
 
@@ -29,16 +29,16 @@ export const holdChangedRefusal = (hold: HoldRow): HoldChangedRefusal => ({
  * Refuses if the hold's version or total is not what the client expects. A client that sends no version expects version
  * 1, so it cannot pay for lines that changed without its knowledge.
  */
-export function versionRefusal(
+export function checkHoldVersion(
   hold: HoldRow,
   { version = 1, totalMinor = hold.totalMinor }: RecordOf<typeof expectedHoldFields>,
 ): HoldChangedRefusal | undefined {
-  if (version === versionOf(hold) && totalMinor === hold.totalMinor) return undefined;
+  if (version === holdVersion(hold) && totalMinor === hold.totalMinor) return undefined;
   return holdChangedRefusal(hold);
 }
 
-export function confirmationRefusal(hold: HoldRow, request: Confirmation): Mismatch | undefined {
-  const refusal = versionRefusal(hold, request) ?? adjustmentsRefusal(hold.lines, request);
+export function checkConfirmation(hold: HoldRow, request: Confirmation): ConfirmationMismatch | undefined {
+  const refusal = checkHoldVersion(hold, request) ?? adjustmentsRefusal(hold.lines, request);
   if (refusal !== undefined || request.grandTotalMinor === undefined) return refusal;
   const grandTotalMinor = grandTotal({ ...hold, details: request });
   return grandTotalMinor === request.grandTotalMinor

@@ -16,7 +16,13 @@ import { partsOf } from "../../market/tables/order-line.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
-import { affectsLines, describeLines, linesSince, shapeProblem, stockWork } from "../orders/order-request.ts";
+import {
+  affectsLines,
+  describeLines,
+  minRulesForLines,
+  shapeProblem,
+  stockWork,
+} from "../orders/order-request.ts";
 import { invalidAdjustments, lineRefusals, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
 import { unitsWrittenOff, writeOffField } from "../orders/write-off.ts";
 import { annotateHold } from "./annotate-hold.ts";
@@ -27,23 +33,23 @@ import {
   holdChanged,
   holdEnded,
   holdExtended,
+  holdLimitRefusals,
   holdMade,
   holdReply,
   holdRevised,
   holdTooLong,
-  inactiveRefusals,
-  limitRefusals,
+  inactiveHoldRefusals,
   refundRefusal,
   releasedReply,
 } from "./replies.ts";
 import {
-  changeBody,
+  changeHoldBody,
   confirmationBody,
-  confirmationSince,
   extensionBody,
   holdBody,
   holdRules,
-  lengthSince,
+  minRulesForConfirmation,
+  minRulesForDuration,
 } from "./requests.ts";
 import {
   confirmHold,
@@ -58,10 +64,15 @@ import {
 } from "./rules.ts";
 import { holdFilter, selectHolds } from "./select-holds.ts";
 import { holdSettings } from "./settings.ts";
-import { shippedRefusal } from "./shipped-orders.ts";
-import { holdRow, holdsTable, sizeOf } from "./tables.ts";
+import { checkShippedBeforeRestore } from "./shipped-orders.ts";
+import { holdRow, holdSizeInLines, holdsTable } from "./tables.ts";
 
-const common = { since: journalSince, from: "client", loads: nothing, work: unknownLinesWork } as const;
+const commandDefaults = {
+  since: journalSince,
+  from: "client",
+  loads: nothing,
+  work: unknownLinesWork,
+} as const;
 
 /**
  * If more hold lines than this expire at once, it is cheaper to invalidate all cached items than to list the affected
@@ -69,25 +80,25 @@ const common = { since: journalSince, from: "client", loads: nothing, work: unkn
  */
 const expiredLinesMax = 2_000;
 
-export function affectsHeld({ hold }: { readonly hold: Hash128 }, writeSet: WriteSet): void {
+export function affectsHeldItems({ hold }: { readonly hold: Hash128 }, writeSet: WriteSet): void {
   const found = indexOf(writeSet.market, holdsTable).find(hold);
   // An unknown hold may be created by an earlier command that is not applied yet.
   if (found === undefined && writeSet.shortestTimer < Number.POSITIVE_INFINITY) writeSet.all = true;
-  if (writeSet.isRevised(hold[0])) writeSet.all = true;
+  if (writeSet.mayHoldBeChanged(hold[0])) writeSet.all = true;
   for (const { id } of partsOf(found?.lines ?? [])) writeSet.items.add(id);
 }
 
-export function heldWork(market: Market, { hold }: { readonly hold: Hash128 }): number {
+export function workForHeldParts(market: Market, { hold }: { readonly hold: Hash128 }): number {
   const found = indexOf(market, holdsTable).find(hold);
-  return found === undefined ? 0 : 2 * (sizeOf(found) - found.lines.length);
+  return found === undefined ? 0 : 2 * (holdSizeInLines(found) - found.lines.length);
 }
 
-function affectsExpired(writeSet: WriteSet): void {
+function affectsExpiredHolds(writeSet: WriteSet): void {
   if (writeSet.tick >= writeSet.market.ticks + writeSet.shortestTimer) writeSet.all = true;
   if (writeSet.all) return;
   const expired = expiredHolds(writeSet.market, writeSet.tick);
   const lines = expired.flatMap((hold) => partsOf(hold.lines));
-  if (lines.length > expiredLinesMax || expired.some(({ hold }) => writeSet.isRevised(hold[0])))
+  if (lines.length > expiredLinesMax || expired.some(({ hold }) => writeSet.mayHoldBeChanged(hold[0])))
     writeSet.all = true;
   else for (const { id } of lines) writeSet.items.add(id);
 }
@@ -96,17 +107,17 @@ function affectsExpired(writeSet: WriteSet): void {
  * The write set of commands that can withdraw an offer: all items. The offer returns to its waiting list, and any later
  * command may offer its units again.
  */
-function affectsWithdrawn(_: unknown, writeSet: WriteSet): void {
+function affectsWithdrawnOffers(_: unknown, writeSet: WriteSet): void {
   writeSet.all = true;
   writeSet.forecast.relinks++;
   writeSet.forecast.shortestTimer = 1;
 }
 
-const make = command({
-  ...common,
+const holdCommand = command({
+  ...commandDefaults,
   kind: "hold",
   code: 12,
-  since: (request) => Math.max(linesSince(request, journalSince), lengthSince(request)),
+  since: (request) => Math.max(minRulesForLines(request, journalSince), minRulesForDuration(request)),
   body: holdBody,
   problem: shapeProblem,
   affects(request, writeSet) {
@@ -117,62 +128,64 @@ const make = command({
   work: orderWork,
   workIn: stockWork,
   replies: [holdReply],
-  refusals: [...limitRefusals, ...lineRefusals],
+  refusals: [...holdLimitRefusals, ...lineRefusals],
   changes: [holdMade],
   decide: makeHold,
   describe: (request) => `${describeHold(request.hold)}: ${describeLines(request)} for ${request.ticks} s`,
 });
 
-const confirm = command({
-  ...common,
+const confirmCommand = command({
+  ...commandDefaults,
   kind: "confirm-hold",
   code: 13,
   since: (request) =>
-    confirmationSince(
+    minRulesForConfirmation(
       request,
       (request.version ?? request.totalMinor) === undefined ? journalSince : stockSince,
     ),
   body: confirmationBody,
   affects(request, writeSet) {
-    affectsHeld(request, writeSet);
+    affectsHeldItems(request, writeSet);
     writeSet.forecast.orders++;
   },
-  workIn: heldWork,
+  workIn: workForHeldParts,
   replies: [placedReply],
-  refusals: [...inactiveRefusals, holdChanged, invalidAdjustments, refundRefusal, shippedBeforeRestore],
+  refusals: [...inactiveHoldRefusals, holdChanged, invalidAdjustments, refundRefusal, shippedBeforeRestore],
   changes: [holdEnded, orderPlaced],
   decide(transaction, request) {
     const { market } = transaction;
     return (
-      shippedRefusal(market, request, currentHold(market, request.hold)) ?? confirmHold(transaction, request)
+      checkShippedBeforeRestore(market, request, currentHold(market, request.hold)) ??
+      confirmHold(transaction, request)
     );
   },
   describe: ({ hold }) => `confirm ${describeHold(hold)}`,
 });
 
-const release = command({
-  ...common,
+const releaseCommand = command({
+  ...commandDefaults,
   kind: "release-hold",
   code: 14,
   since: ({ writeOff }) => (writeOff ? integritySince : journalSince),
   body: { hold: hash },
   later: { code: 151, body: writeOffField(1) },
-  affects: (request, writeSet) => (request.writeOff ? affectsWithdrawn : affectsHeld)(request, writeSet),
-  workIn: heldWork,
+  affects: (request, writeSet) =>
+    (request.writeOff ? affectsWithdrawnOffers : affectsHeldItems)(request, writeSet),
+  workIn: workForHeldParts,
   replies: [holdReply],
-  refusals: inactiveRefusals,
+  refusals: inactiveHoldRefusals,
   changes: [holdEnded, unitsWrittenOff],
   decide: (transaction, request) => releaseHold(transaction, request.hold, request),
   describe: ({ hold, writeOff }) => `${writeOff ? "write off" : "release"} ${describeHold(hold)}`,
 });
 
-const releaseMany = command({
-  ...common,
+const releaseManyCommand = command({
+  ...commandDefaults,
   kind: "release-holds",
   code: 54,
   since: ({ writeOff }) => (writeOff ? integritySince : stockSince),
   body: { ...holdFilter, ...writeOffField(16) },
-  affects: affectsWithdrawn,
+  affects: affectsWithdrawnOffers,
   work: workPerTurn,
   replies: [releasedReply],
   refusals: [unknownItem],
@@ -182,15 +195,15 @@ const releaseMany = command({
     `${writeOff ? "write off" : "release"} many holds${name === undefined ? "" : ` of ${name}`}`,
 });
 
-const revise = command({
-  ...common,
+const changeHoldCommand = command({
+  ...commandDefaults,
   kind: "change-hold",
   code: 53,
   since: (request) =>
-    Math.max(linesSince(request, stockSince), request.ticksMax === undefined ? 0 : integritySince),
-  body: changeBody,
+    Math.max(minRulesForLines(request, stockSince), request.ticksMax === undefined ? 0 : integritySince),
+  body: changeHoldBody,
   affects(request, writeSet) {
-    affectsHeld(request, writeSet);
+    affectsHeldItems(request, writeSet);
     affectsLines(request, writeSet);
     writeSet.forecast.revised.push(request.hold[0]);
     // Adding units to a waiting-list offer may make it expire earlier.
@@ -198,37 +211,37 @@ const revise = command({
       writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, 1);
   },
   work: (request) => unknownLinesWork + orderWork(request),
-  workIn: (market, request) => heldWork(market, request) + stockWork(market, request),
+  workIn: (market, request) => workForHeldParts(market, request) + stockWork(market, request),
   replies: [holdReply],
-  refusals: [...inactiveRefusals, holdChanged, holdCannotGrow, ...limitRefusals, ...lineRefusals],
+  refusals: [...inactiveHoldRefusals, holdChanged, holdCannotGrow, ...holdLimitRefusals, ...lineRefusals],
   changes: [holdRevised],
   decide: changeHold,
   describe: (request) => `change ${describeHold(request.hold)} to ${describeLines(request)}`,
 });
 
-const extend = command({
-  ...common,
+const extendCommand = command({
+  ...commandDefaults,
   kind: "extend-hold",
   code: 15,
-  since: lengthSince,
+  since: minRulesForDuration,
   body: extensionBody,
   affects: noItems,
   replies: [holdReply],
-  refusals: [...inactiveRefusals, holdTooLong],
+  refusals: [...inactiveHoldRefusals, holdTooLong],
   changes: [holdExtended],
   decide: extendHold,
   describe: ({ hold, ticks }) => `extend ${describeHold(hold)} by ${ticks} s`,
 });
 
 /** Ends holds that have expired, when there are too many for one tick. */
-const expire = command({
-  ...common,
+const expireCommand = command({
+  ...commandDefaults,
   kind: "expire-holds",
   code: 16,
   from: "leader",
   body: {},
   due: (market) => Number(hasExpiredHolds(market)),
-  affects: (_, writeSet) => affectsExpired(writeSet),
+  affects: (_, writeSet) => affectsExpiredHolds(writeSet),
   work: workPerTurn,
   replies: [],
   refusals: [],
@@ -246,7 +259,7 @@ const holdQuery = query({
 });
 
 /** Lists up to `limit` active holds that match the filter and were made after the position `after`. */
-const listQuery = query({
+const activeHoldsQuery = query({
   kind: "holds",
   code: 54,
   fields: { ...holdFilter, after: varint(), limit: varint() },
@@ -261,10 +274,19 @@ export const holds = {
   name: "holds",
   rules: holdRules,
   tables: [holdsTable],
-  commands: [make, confirm, release, extend, expire, revise, releaseMany, annotateHold],
-  queries: [holdQuery, listQuery],
+  commands: [
+    holdCommand,
+    confirmCommand,
+    releaseCommand,
+    extendCommand,
+    expireCommand,
+    changeHoldCommand,
+    releaseManyCommand,
+    annotateHold,
+  ],
+  queries: [holdQuery, activeHoldsQuery],
   settings: holdSettings,
-  tick: { changes: [holdEnded], affects: affectsExpired, run: expireHolds },
+  tick: { changes: [holdEnded], affects: affectsExpiredHolds, run: expireHolds },
   gauges: {
     bazaar_active_holds: {
       help: "Number of holds that reserve units. Their limit counts parts, of which a hold may have many.",

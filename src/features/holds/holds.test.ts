@@ -5,13 +5,13 @@ import { someCommand } from "../../../lab/features/commands.test-support.ts";
 import {
   findItem,
   goods,
+  idempotencyKeyId,
   inSession,
   named,
   openShop,
   order,
   type Shop,
   tick,
-  underKey,
 } from "../../app/fixture.test-support.ts";
 import type { Command, CommandOf, Reply } from "../../app/schema.ts";
 import { restoreMarket } from "../../app/schema.ts";
@@ -22,8 +22,8 @@ import type { LineRequest } from "../orders/order-request.ts";
 import { currentHold } from "./rules.ts";
 import { holdsTable } from "./tables.ts";
 
-const first: Hash128 = [1, 0, 0, 0];
-const second: Hash128 = [2, 0, 0, 0];
+const firstHoldId: Hash128 = [1, 0, 0, 0];
+const secondHoldId: Hash128 = [2, 0, 0, 0];
 
 function hold(
   sequence: number,
@@ -56,7 +56,7 @@ const reasonOf = (reply: Reply): string => (reply.kind === "refused" ? reply.ref
 
 test("held units cannot be bought by others, and confirming the hold creates an order at the held price", () => {
   const shop = openShop();
-  const made = shop.runOne(hold(0, first, 5, named("Lamp", 10), named("Rope", 2)));
+  const made = shop.runOne(hold(0, firstHoldId, 5, named("Lamp", 10), named("Rope", 2)));
   assert.ok(made.kind === "hold");
   assert.equal(made.hold.totalMinor, 5_300);
   assert.deepEqual(stockOf(shop), [0, 10, 0, 10]);
@@ -67,7 +67,7 @@ test("held units cannot be bought by others, and confirming the hold creates an 
     item: { kind: "name", name: "Lamp" },
     priceMinor: 900,
   });
-  const placed = shop.runOne(confirmation(3, first));
+  const placed = shop.runOne(confirmation(3, firstHoldId));
   assert.ok(placed.kind === "placed");
   assert.deepEqual(
     [placed.order.number, placed.order.totalMinor, placed.order.lines],
@@ -79,44 +79,49 @@ test("held units cannot be bought by others, and confirming the hold creates an 
 
 test("releasing a hold returns its units to stock, and a second release is refused", () => {
   const shop = openShop();
-  shop.runOne(hold(0, first, 5, named("Lamp", 4), named("lamp", 3)));
+  shop.runOne(hold(0, firstHoldId, 5, named("Lamp", 4), named("lamp", 3)));
   assert.deepEqual(stockOf(shop), [3, 7, 0, 10]);
-  assert.equal(reasonOf(shop.runOne(release(1, first))), "hold");
-  assert.equal(reasonOf(shop.runOne(release(2, first))), "hold-released");
-  assert.equal(reasonOf(shop.runOne(confirmation(3, first))), "hold-released");
+  assert.equal(reasonOf(shop.runOne(release(1, firstHoldId))), "hold");
+  assert.equal(reasonOf(shop.runOne(release(2, firstHoldId))), "hold-released");
+  assert.equal(reasonOf(shop.runOne(confirmation(3, firstHoldId))), "hold-released");
   assert.deepEqual(stockOf(shop), [10, undefined, 0, 10]);
 });
 
 test("a hold lasts for at least the requested time, and cannot be confirmed afterwards", () => {
   const shop = openShop({ ...goods, restock: { everyTicks: 100, when: 0, to: 1 } });
   // The first tick may come immediately, so only the third tick proves that two seconds have passed.
-  shop.run([hold(0, first, 2, named("Lamp", 10)), hold(1, second, 3, named("Rope", 1)), tick, tick]);
+  shop.run([
+    hold(0, firstHoldId, 2, named("Lamp", 10)),
+    hold(1, secondHoldId, 3, named("Rope", 1)),
+    tick,
+    tick,
+  ]);
   assert.deepEqual(stockOf(shop), [0, 10, 0, 10]);
   shop.runOne(tick);
   assert.deepEqual(stockOf(shop), [10, undefined, 0, 10]);
-  assert.equal(reasonOf(shop.runOne(confirmation(2, first))), "hold-expired");
-  assert.equal(reasonOf(shop.runOne(confirmation(3, second))), "placed");
-  assert.equal(reasonOf(shop.runOne(confirmation(4, second))), "hold-confirmed");
+  assert.equal(reasonOf(shop.runOne(confirmation(2, firstHoldId))), "hold-expired");
+  assert.equal(reasonOf(shop.runOne(confirmation(3, secondHoldId))), "placed");
+  assert.equal(reasonOf(shop.runOne(confirmation(4, secondHoldId))), "hold-confirmed");
   assert.equal(reasonOf(shop.runOne(confirmation(5, [3, 0, 0, 0]))), "hold-not-found");
   assert.equal(shop.orders.length, 1);
 });
 
 test("a hold can be extended up to its maximum duration, and an extension never shortens it", () => {
   const shop = openShop();
-  shop.run([hold(0, first, 2, named("Lamp", 1)), tick, tick]);
-  const refused = shop.runOne(extension(1, first, 9));
+  shop.run([hold(0, firstHoldId, 2, named("Lamp", 1)), tick, tick]);
+  const refused = shop.runOne(extension(1, firstHoldId, 9));
   assert.deepEqual(refused.kind === "refused" && refused.refusal, { reason: "hold-too-long", ticks: 8 });
-  assert.equal(reasonOf(shop.runOne(extension(2, first, 8))), "hold");
-  assert.equal(reasonOf(shop.runOne(extension(3, first, 1))), "hold");
+  assert.equal(reasonOf(shop.runOne(extension(2, firstHoldId, 8))), "hold");
+  assert.equal(reasonOf(shop.runOne(extension(3, firstHoldId, 1))), "hold");
   shop.run(Array(8).fill(tick));
-  assert.equal(reasonOf(shop.runOne(confirmation(4, first))), "placed");
+  assert.equal(reasonOf(shop.runOne(confirmation(4, firstHoldId))), "placed");
 });
 
 test("a hold that is too long or too large is refused, and the refusal states the limit", () => {
   const shop = openShop();
   const limited = { ticksMax: 5, unitsMax: 4 };
   const asked = (sequence: number, ticks: number, ...lines: readonly LineRequest[]): unknown => {
-    const reply = shop.runOne({ ...hold(sequence, first, ticks, ...lines), ...limited });
+    const reply = shop.runOne({ ...hold(sequence, firstHoldId, ticks, ...lines), ...limited });
     return reply.kind === "refused" ? reply.refusal : reply.kind;
   };
   assert.deepEqual(asked(0, 6, named("Lamp", 1)), { reason: "hold-too-long", ticks: 5 });
@@ -127,9 +132,9 @@ test("a hold that is too long or too large is refused, and the refusal states th
 
 test("a retried request returns the original hold, although it carries a new hold id", () => {
   const shop = openShop();
-  const command = { ...hold(0, first, 3, named("Lamp", 1)), id: underKey(7) };
+  const command = { ...hold(0, firstHoldId, 3, named("Lamp", 1)), id: idempotencyKeyId(7) };
   const made = shop.runOne(command);
-  const again = shop.runOne({ ...command, hold: second });
+  const again = shop.runOne({ ...command, hold: secondHoldId });
   assert.ok(again.kind === "replayed" && made.kind === "hold");
   assert.deepEqual(again.answer.outcome, { kind: "reply", reply: made });
   assert.equal(indexOf(shop.market, holdsTable).active.byId.size, 1);
@@ -138,8 +143,8 @@ test("a retried request returns the original hold, although it carries a new hol
 
 test("repeating a hold or an extension returns the stored reply, even if the operator's hold limits have changed", () => {
   const shop = openShop();
-  const command = { ...hold(0, first, 3, named("Lamp", 1)), id: underKey(7) };
-  const longer = { ...extension(0, first, 9), id: underKey(8) } as const;
+  const command = { ...hold(0, firstHoldId, 3, named("Lamp", 1)), id: idempotencyKeyId(7) };
+  const longer = { ...extension(0, firstHoldId, 9), id: idempotencyKeyId(8) } as const;
   const changed = { ticksMax: 1, unitsMax: 1 };
   assert.deepEqual(
     [command, longer].map((one) => shop.runOne(one).kind),
@@ -151,7 +156,7 @@ test("repeating a hold or an extension returns the stored reply, even if the ope
 
 test("held units count as stock for the restock rule and the stock maximum", () => {
   const shop = openShop();
-  shop.run([hold(0, first, 50, named("Lamp", 10)), tick, tick, tick]);
+  shop.run([hold(0, firstHoldId, 50, named("Lamp", 10)), tick, tick, tick]);
   assert.deepEqual(stockOf(shop), [0, 10, 0, 10]);
   const sale = shop.runOne(order(inSession(1), "sell", named("Lamp", 40)));
   assert.equal(sale.kind, "placed");
@@ -188,12 +193,12 @@ test("when many holds expire at once, each command ends only some of them, and e
 test("metadata that is added to a hold counts towards the market's limit on the total size of holds", () => {
   const shop = openShop(goods);
   shop.overrideRules({ activeHoldLinesMax: 1 });
-  shop.runOne(hold(0, first, 5, named("Lamp", 1)));
+  shop.runOne(hold(0, firstHoldId, 5, named("Lamp", 1)));
   const annotate = (request: number, key: string) =>
     shop.runOne({
       kind: "annotate-hold",
-      id: underKey(request),
-      hold: first,
+      id: idempotencyKeyId(request),
+      hold: firstHoldId,
       metadata: [{ key, value: "x".repeat(400) }],
     });
   assert.equal(annotate(1, "a").kind, "hold");
@@ -202,7 +207,7 @@ test("metadata that is added to a hold counts towards the market's limit on the 
 
 test("rules version 3 refuses holds and writes no journal", () => {
   const shop = openShop(goods, 3);
-  assert.equal(reasonOf(shop.runOne(hold(0, first, 5, named("Lamp", 1)))), "too-many-holds");
+  assert.equal(reasonOf(shop.runOne(hold(0, firstHoldId, 5, named("Lamp", 1)))), "too-many-holds");
   shop.run([tick, tick, tick]);
   assert.deepEqual(shop.journal, []);
 });

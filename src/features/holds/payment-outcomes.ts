@@ -23,14 +23,14 @@ export function paymentDigest({ hold }: HoldRow, reference: string): number {
 }
 
 /** Whether a hold's outcome is final: it has become an order, or a refund is due. */
-export const hasOutcome = (hold: HoldRow | undefined): boolean =>
+export const hasFinalOutcome = (hold: HoldRow | undefined): boolean =>
   (hold?.end?.order ?? hold?.marks?.refundCause) !== undefined;
 
 /**
  * Returns why the payment with this reference was refused, or undefined if it was not. The default is the hold's own
  * reference.
  */
-export function refusalCause(hold: HoldRow, reference = hold.reference): string | undefined {
+export function paymentRefusalCause(hold: HoldRow, reference = hold.reference): string | undefined {
   if (hold.marks?.refused === undefined || reference === undefined) return undefined;
   const digest = paymentDigest(hold, reference);
   return hold.marks.refused.find(({ payment }) => payment === digest)?.cause;

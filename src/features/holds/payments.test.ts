@@ -7,20 +7,33 @@ import { position, ticks } from "../../lib/units.ts";
 import { marketState } from "../../market/state/market.ts";
 
 let sequence = 0;
-const id = () => inSession(sequence++);
+const nextRequestId = () => inSession(sequence++);
 const holdId = (word: number): Hash128 => [word, 0, 0, 0];
 
 /** Makes a hold and releases it. Returns the position of the release command. */
 function holdAndRelease(shop: Shop, word: number): number {
   const hold = holdId(word);
   const limits = { ticks: 5, ticksMax: 5, unitsMax: 5 };
-  shop.runOne({ kind: "hold", id: id(), hold, shape: "single", lines: [named("Rope", 1)], ...limits });
-  return shop.runOne({ kind: "release-hold", id: id(), hold }).position;
+  shop.runOne({
+    kind: "hold",
+    id: nextRequestId(),
+    hold,
+    shape: "single",
+    lines: [named("Rope", 1)],
+    ...limits,
+  });
+  return shop.runOne({ kind: "release-hold", id: nextRequestId(), hold }).position;
 }
 
 function settle(shop: Shop, word: number, searched = 0, recorded = 0, payment = {}): string {
   const found = { searched: position(searched), recorded: position(recorded) };
-  const reply = shop.runOne({ kind: "settle-hold", id: id(), hold: holdId(word), ...found, ...payment });
+  const reply = shop.runOne({
+    kind: "settle-hold",
+    id: nextRequestId(),
+    hold: holdId(word),
+    ...found,
+    ...payment,
+  });
   return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
 }
 

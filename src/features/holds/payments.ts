@@ -11,27 +11,32 @@ import { orderPlaced } from "../../market/changes/order-changes.ts";
 import { type AnyCommand, command, outsideBody } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import type { Policy } from "../../market/core/policy.ts";
-import { hasKey } from "../../market/state/changes-page.ts";
+import { changeHasKey } from "../../market/state/changes-page.ts";
 import { indexOf, type Market } from "../../market/state/market.ts";
 import { type AnyRefusal, refusal, reply, transient } from "../../market/state/reply.ts";
-import { journalRow, type Transaction } from "../../market/state/transaction.ts";
+import { loadJournalRow, type Transaction } from "../../market/state/transaction.ts";
 import { tradeLine } from "../../market/stock/ledger.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
-import { countLines } from "../customers/purchases.ts";
-import { selectLines } from "../orders/place-order.ts";
+import { countPurchases } from "../customers/purchases.ts";
+import { checkAndAllocateLines } from "../orders/place-order.ts";
 import { invalidAdjustments, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
-import { addOrderFromHold, confirmationRefusal, holdChangedRefusal } from "./confirmation.ts";
-import { affectsHeld, heldWork } from "./feature.ts";
-import { hasOutcome, paymentDigest, refusalCause, refusedPaymentsMax } from "./payment-outcomes.ts";
+import { addOrderFromHold, checkConfirmation, holdChangedRefusal } from "./confirmation.ts";
+import { affectsHeldItems, workForHeldParts } from "./feature.ts";
 import {
-  finalRefund,
-  finalRefusal,
+  hasFinalOutcome,
+  paymentDigest,
+  paymentRefusalCause,
+  refusedPaymentsMax,
+} from "./payment-outcomes.ts";
+import {
   keepRefund,
   latePaymentDeadline,
   paymentRefused,
   refundDue,
+  refundKeptByRestore,
+  refusedPaymentKeptByRestore,
   refusePayment,
   renewedEnd,
 } from "./refunds.ts";
@@ -40,14 +45,19 @@ import {
   holdChange,
   holdChanged,
   holdEnded,
-  holdIn,
-  inactiveRefusals,
+  holdInChange,
+  inactiveHoldRefusals,
   keyedByHold,
   refundRefusal,
 } from "./replies.ts";
-import { confirmationBody, confirmationSince, holdRules } from "./requests.ts";
+import { confirmationBody, holdRules, minRulesForConfirmation } from "./requests.ts";
 import { convertHoldToOrder, expireHold, storeEndedHold } from "./rules.ts";
-import { keepShippedHold, keepShippedKey, shippedHoldsTable, shippedRefusal } from "./shipped-orders.ts";
+import {
+  checkShippedBeforeRestore,
+  keepShippedHold,
+  keepShippedKey,
+  shippedHoldsTable,
+} from "./shipped-orders.ts";
 import { type HoldEnd, type HoldRow, holdsTable } from "./tables.ts";
 import { type TakenLine, takenLines } from "./taken-lines.ts";
 
@@ -102,9 +112,9 @@ function holdFromJournal(
   const changes =
     recorded === 0 || recorded > transaction.positionBefore
       ? []
-      : (journalRow(transaction, recorded)?.entries ?? []);
-  const found = changes.findLast((each) => hasKey(market.schema, each, id));
-  const hold = found && holdIn(found);
+      : (loadJournalRow(transaction, recorded)?.entries ?? []);
+  const found = changes.findLast((each) => changeHasKey(market.schema, each, id));
+  const hold = found && holdInChange(found);
   // A journal row from before the hold ended is outdated.
   return hold !== undefined && hold.end === undefined ? holdUnloaded : hold;
 }
@@ -113,7 +123,7 @@ const markSettled = (hold: HoldRow, reference: string | undefined): HoldRow =>
   reference === undefined ? hold : { ...hold, marks: { ...hold.marks, isSettled: true } };
 
 /** Returns a string that identifies the components of one unit of the line, ignoring their locations. */
-const contentsOf = ({ from, uses = [] }: OrderLine): string =>
+const componentSignature = ({ from, uses = [] }: OrderLine): string =>
   [from?.length === 0, ...uses.map(({ id, units }) => `${id}×${units}`).sort()].join();
 
 function reallocateLines(
@@ -124,10 +134,10 @@ function reallocateLines(
   const requested = hold.lines.map(({ id, quantity }) => ({ item: { kind: "id", id } as const, quantity }));
   const selected =
     check?.(market, takenLines(market, requested), hold) ??
-    selectLines(market, "buy", { ...hold, lines: requested });
+    checkAndAllocateLines(market, "buy", { ...hold, lines: requested });
   if ("reason" in selected || !holdRules.of(market).retakesOnlyAsHeld) return selected;
-  const held = hold.lines.map(contentsOf);
-  return selected.every((line, i) => contentsOf(line) === held[i])
+  const held = hold.lines.map(componentSignature);
+  return selected.every((line, i) => componentSignature(line) === held[i])
     ? selected
     : { reason: "contents-changed" };
 }
@@ -157,7 +167,7 @@ function retakeEndedHold(
   }
   const lines = selected.map((line, i) => ({ ...line, priceMinor: hold.lines[i]?.priceMinor ?? 0 }));
   for (const line of lines) tradeLine(transaction, line, "free", "customers");
-  countLines(transaction, lines, hold.customer, 1, market.position);
+  countPurchases(transaction, lines, hold.customer, 1, market.position);
   const placed = addOrderFromHold(transaction, hold, request, lines);
   storeEndedHold(transaction, holdRetaken, {
     ...markSettled(hold, reference),
@@ -190,7 +200,7 @@ function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSe
  * Returns the answer for a payment that must be refunded. A second payment gets the number of the first payment's
  * order, unless a restore has dropped that order.
  */
-function refundAnswer(hold: HoldRow, cause: string) {
+function answerForRefusedPayment(hold: HoldRow, cause: string) {
   const { end, marks } = hold;
   if (cause === "hold-changed") return holdChangedRefusal(hold);
   if (end?.order !== undefined && marks?.isSettled)
@@ -204,34 +214,34 @@ function refundAnswer(hold: HoldRow, cause: string) {
  */
 function settlePayment(transaction: Transaction, hold: HoldRow, request: CheckedSettlement) {
   const { reference } = request;
-  const earlier = refusalCause(hold, reference);
-  if (earlier !== undefined) return refundAnswer(hold, earlier);
-  const changed = confirmationRefusal(hold, request);
+  const earlier = paymentRefusalCause(hold, reference);
+  if (earlier !== undefined) return answerForRefusedPayment(hold, earlier);
+  const changed = checkConfirmation(hold, request);
   if (reference === undefined || !holdRules.of(transaction.market).keepsPayments)
     return changed ?? settleHold(transaction, hold, request);
   const payment = paymentDigest(hold, reference);
   // If the hold's outcome has no payment digest, assume that it belongs to this payment. The client can tell from the
   // order's reference.
   const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
-  if (hasOutcome(hold) ? first === payment : changed === undefined)
+  if (hasFinalOutcome(hold) ? first === payment : changed === undefined)
     return settleHold(transaction, hold, request, payment);
   // Invalid amounts are a bug in the shop's program, so the payment stays undecided and can be sent again.
   if (changed?.reason === "invalid-adjustments") return changed;
   if (refused.length >= refusedPaymentsMax) return { reason: "too-many-payments" } as const;
   const cause = changed?.reason ?? refundCause ?? "paid-twice";
   refusePayment(transaction, hold, { payment, cause }, reference);
-  return changed ?? refundAnswer(hold, cause);
+  return changed ?? answerForRefusedPayment(hold, cause);
 }
 
 const settleCommand = command({
   kind: "settle-hold",
   code: 120,
-  since: (request) => confirmationSince(request, salesSince),
+  since: (request) => minRulesForConfirmation(request, salesSince),
   from: "client",
   body: settlementBody,
   loads: ({ recorded }) => (recorded === 0 ? {} : { journal: [recorded] }),
   affects(request, writeSet) {
-    affectsHeld(request, writeSet);
+    affectsHeldItems(request, writeSet);
     const hold = indexOf(writeSet.market, holdsTable).find(request.hold);
     // A late payment takes the current components of the hold's items.
     for (const { id } of hold?.lines ?? []) writeSet.addItem({ kind: "id", id });
@@ -239,7 +249,7 @@ const settleCommand = command({
     writeSet.forecast.orders++;
   },
   work: 2 * unknownLinesWork,
-  workIn: heldWork,
+  workIn: workForHeldParts,
   replies: [
     placedReply,
     reply({
@@ -251,7 +261,7 @@ const settleCommand = command({
     }),
   ],
   refusals: [
-    inactiveRefusals[0],
+    inactiveHoldRefusals[0],
     holdChanged,
     invalidAdjustments,
     refundRefusal,
@@ -264,7 +274,7 @@ const settleCommand = command({
     const { market } = transaction;
     const found = indexOf(market, holdsTable).find(request.hold) ?? holdFromJournal(transaction, request);
     if (found !== undefined && "reason" in found) return found;
-    const shipped = shippedRefusal(market, request, found);
+    const shipped = checkShippedBeforeRestore(market, request, found);
     if (shipped !== undefined) return shipped;
     if (found === undefined) return { reason: "hold-not-found" } as const;
     return settlePayment(transaction, found, request);
@@ -277,5 +287,5 @@ export const payments = {
   tables: [shippedHoldsTable],
   commands: [settleCommand, keepRefund, keepShippedHold, keepShippedKey],
   queries: [],
-  rewind: { final: [finalRefund, finalRefusal] },
+  rewind: { final: [refundKeptByRestore, refusedPaymentKeptByRestore] },
 } as const satisfies Feature;

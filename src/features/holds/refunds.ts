@@ -14,8 +14,8 @@ import { putRow, recordChange, type Transaction } from "../../market/state/trans
 import { text } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
-import { hasOutcome } from "./payment-outcomes.ts";
-import { describeHold, holdEnded, holdIn, keyedByHold, showHold } from "./replies.ts";
+import { hasFinalOutcome } from "./payment-outcomes.ts";
+import { describeHold, holdEnded, holdInChange, keyedByHold, showHold } from "./replies.ts";
 import { evictOldestEndedHolds, expireHold, storeEndedHold } from "./rules.ts";
 import {
   type HoldEnd,
@@ -87,11 +87,11 @@ export const renewedEnd = (market: Market, end: HoldEnd): HoldEnd => ({
   tick: market.ticks,
 });
 
-const knowsPayment = (hold: HoldRow | undefined, { payment }: RefusedPayment): boolean =>
+const hasRecordedPayment = (hold: HoldRow | undefined, { payment }: RefusedPayment): boolean =>
   hold?.marks?.payment === payment || hold?.marks?.refused?.some((each) => each.payment === payment) === true;
 
 function withRefusedPayment(hold: HoldRow, payments: readonly RefusedPayment[] = []): HoldRow {
-  const added = payments.filter((each) => !knowsPayment(hold, each));
+  const added = payments.filter((each) => !hasRecordedPayment(hold, each));
   if (added.length === 0) return hold;
   return { ...hold, marks: { ...hold.marks, refused: [...(hold.marks?.refused ?? []), ...added] } };
 }
@@ -161,10 +161,11 @@ export const keepRefund = command({
     const known = indexOf(market, holdsTable).find(refunded.hold);
     const restored = restoredHold(market, refunded, known?.position);
     if (refused !== undefined) {
-      if (!knowsPayment(known, refused)) refusePayment(transaction, known ?? restored, refused, reference);
+      if (!hasRecordedPayment(known, refused))
+        refusePayment(transaction, known ?? restored, refused, reference);
       return;
     }
-    if (hasOutcome(known)) return;
+    if (hasFinalOutcome(known)) return;
     if (known !== undefined && known.end === undefined) expireHold(transaction, known);
     const end = renewedEnd(market, refunded.end as HoldEnd);
     storeEndedHold(transaction, refundDue, withRefusedPayment({ ...restored, end }, known?.marks?.refused));
@@ -172,10 +173,12 @@ export const keepRefund = command({
   describe: ({ refunded }) => `keep the refund for ${describeHold(refunded.hold)}`,
 });
 
-export const finalRefund: FinalChange<ValueOf<typeof refundDue>> = {
+export const refundKeptByRestore: FinalChange<ValueOf<typeof refundDue>> = {
   change: refundDue,
   keep: ({ hold }, own) =>
-    own.some((each) => hasOutcome(holdIn(each))) ? undefined : { kind: keepRefund.name, refunded: hold },
+    own.some((each) => hasFinalOutcome(holdInChange(each)))
+      ? undefined
+      : { kind: keepRefund.name, refunded: hold },
 };
 
 /**
@@ -187,12 +190,12 @@ function droppedHold(hold: HoldRow): HoldRow {
   return { ...hold, end: { how: "released", position, at, tick }, marks: { retakeBefore: 0 } };
 }
 
-export const finalRefusal: FinalChange<ValueOf<typeof paymentRefused>> = {
+export const refusedPaymentKeptByRestore: FinalChange<ValueOf<typeof paymentRefused>> = {
   change: paymentRefused,
   keep({ hold: { payment: reference, ...hold } }, own) {
     const refused = hold.marks?.refused?.at(-1);
-    const last = own.map(holdIn).at(-1);
-    if (refused === undefined || knowsPayment(last, refused)) return undefined;
+    const last = own.map(holdInChange).at(-1);
+    if (refused === undefined || hasRecordedPayment(last, refused)) return undefined;
     const row = last?.end === undefined ? droppedHold(hold) : last;
     // The customer may have been erased after the restore point.
     const refunded = row.customer === hold.customer ? row : withoutCustomer(row);

@@ -4,16 +4,16 @@ import { optional, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { type AnyChange, type ChangeKind, change, type ShownChange } from "../../market/changes/change.ts";
+import { type AnyChange, type ChangeKind, change, type RenderedChange } from "../../market/changes/change.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import type { StockMovement } from "../../market/items/item-stock.ts";
-import { laterRefusal, refusal, reply } from "../../market/state/reply.ts";
+import { extendedRefusal, refusal, reply } from "../../market/state/reply.ts";
 import { quantityRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { lineMovements, orderLines } from "../../market/tables/order-line.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { metadataForApi } from "../../market/values/metadata.ts";
 import type { HoldRow } from "./tables.ts";
-import { heldUntil, holdRow, versionOf } from "./tables.ts";
+import { heldUntil, holdRow, holdVersion } from "./tables.ts";
 
 /** Formats a hold as JSON for an HTTP response. */
 export function renderHold(hold: HoldRow, renderer: Renderer): string {
@@ -29,10 +29,10 @@ export function renderHold(hold: HoldRow, renderer: Renderer): string {
   const order = end?.order === undefined ? "" : `,"order":${end.order}`;
   const ended = end === undefined ? "" : `,"endedAt":"${new Date(end.at).toISOString()}"${order}`;
   const expires = new Date(heldUntil(hold)).toISOString();
-  return `{"id":"${formatHash(hold.hold)}","status":"${end?.how ?? "active"}","version":${versionOf(hold)},${renderer.purchase(hold)},"expiresAt":"${expires}"${ended}${marked}}`;
+  return `{"id":"${formatHash(hold.hold)}","status":"${end?.how ?? "active"}","version":${holdVersion(hold)},${renderer.purchase(hold)},"expiresAt":"${expires}"${ended}${marked}}`;
 }
 
-export const showHold = ({ hold }: { readonly hold: HoldRow }, renderer: Renderer): ShownChange => ({
+export const showHold = ({ hold }: { readonly hold: HoldRow }, renderer: Renderer): RenderedChange => ({
   number: hold.position,
   details: `"hold":${renderHold(hold, renderer)}`,
 });
@@ -108,7 +108,7 @@ export const releasedReply = reply({
 });
 
 /** The hold differs from what the client expected. The refusal carries the hold's current values. */
-export const holdChanged = laterRefusal(
+export const holdChanged = extendedRefusal(
   refusal(
     "hold-changed",
     58,
@@ -150,7 +150,7 @@ export const holdCannotGrow = refusal(
 
 export const refundRefusal = refusal("refund-due", 120, { cause: text("a reason") }, ({ cause }) => cause);
 
-export const limitRefusals = [
+export const holdLimitRefusals = [
   /** The market has reached its limit on holds, or another hold has this id. */
   refusal("too-many-holds", 11, {}),
   holdTooLong,
@@ -163,7 +163,7 @@ export const limitRefusals = [
   ),
 ] as const;
 
-export const inactiveRefusals = [
+export const inactiveHoldRefusals = [
   /** There is no such hold, or it ended long ago. */
   refusal("hold-not-found", 12, {}),
   refusal("hold-expired", 13, {}),
@@ -172,7 +172,7 @@ export const inactiveRefusals = [
 ] as const;
 
 /** Returns the hold that a journal change contains, if any. The reference of a refused payment is removed. */
-export function holdIn({
+export function holdInChange({
   hold,
 }: AnyChange & { readonly hold?: HoldRow & { readonly payment?: string } }): HoldRow | undefined {
   if (hold === undefined) return undefined;

@@ -53,12 +53,12 @@ export const confirmationBody = {
 };
 
 /** Returns the lowest rules version that supports all fields of the confirmation, and at least `base`. */
-export const confirmationSince = (request: RecordOf<typeof confirmationBody>, base: number): number =>
+export const minRulesForConfirmation = (request: RecordOf<typeof confirmationBody>, base: number): number =>
   (request.adjustments ?? request.grandTotalMinor ?? request.metadata) === undefined
     ? base
     : minRulesForAdjustments(request.adjustments);
 
-export const changeBody = {
+export const changeHoldBody = {
   hold: hash,
   lines: requestedLines,
   version: expectedHoldFields.version,
@@ -72,7 +72,10 @@ export const changeBody = {
 };
 
 /** Returns the lowest rules version that allows the requested hold durations. */
-export const lengthSince = (request: { readonly ticks: number; readonly ticksMax: number }): number =>
+export const minRulesForDuration = (request: {
+  readonly ticks: number;
+  readonly ticksMax: number;
+}): number =>
   Math.max(request.ticks, request.ticksMax) > holdRequestLimits.ticksByDefault ? salesSince : journalSince;
 
 /**

@@ -20,35 +20,40 @@ import { putRow, recordChange, removeRows } from "../../market/state/transaction
 import { moveLine, tradeLine } from "../../market/stock/ledger.ts";
 import type { unknownItem } from "../../market/stock/stock-refusals.ts";
 import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
-import { countLines } from "../customers/purchases.ts";
+import { countPurchases } from "../customers/purchases.ts";
 import { canonicalSourcing } from "../orders/allocate.ts";
 import type { PlacedDecision } from "../orders/place-order.ts";
-import { selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
+import { checkAndAllocateLines, setOrderTexts, totalPriceOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
 import { writeOff } from "../orders/write-off.ts";
-import { addOrderFromHold, type Confirmation, confirmationRefusal, type Mismatch } from "./confirmation.ts";
-import { refusalCause } from "./payment-outcomes.ts";
+import {
+  addOrderFromHold,
+  type Confirmation,
+  type ConfirmationMismatch,
+  checkConfirmation,
+} from "./confirmation.ts";
+import { paymentRefusalCause } from "./payment-outcomes.ts";
 import {
   holdEnded,
   holdExtended,
+  type holdLimitRefusals,
   holdMade,
   type holdTooLong,
-  type inactiveRefusals,
-  type limitRefusals,
+  type inactiveHoldRefusals,
   type refundRefusal,
   type releasedReply,
 } from "./replies.ts";
 import { type extensionBody, type holdBody, holdRules } from "./requests.ts";
 import { type holdFilter, selectHolds } from "./select-holds.ts";
 import type { HoldEnd, HoldRow } from "./tables.ts";
-import { countedAt, heldUntil, holdsTable, partialTick, sizeOf } from "./tables.ts";
+import { heldUntil, holdSizeInLines, holdsTable, partialTick, purchasesCountedAt } from "./tables.ts";
 
 export interface HoldDecision {
   readonly kind: "hold";
   readonly hold: HoldRow;
 }
 
-type InactiveHoldRefusal = OneOf<typeof inactiveRefusals>;
+type InactiveHoldRefusal = OneOf<typeof inactiveHoldRefusals>;
 
 type HoldChange = ChangeKind<{ kind: string; hold: HoldRow }>;
 
@@ -61,7 +66,7 @@ export function storeHold(transaction: Transaction, kind: HoldChange, hold: Hold
 export function makeHold(
   transaction: Transaction,
   request: RecordOf<typeof holdBody>,
-): HoldDecision | OneOf<typeof limitRefusals> | OneOf<typeof lineRefusals> {
+): HoldDecision | OneOf<typeof holdLimitRefusals> | OneOf<typeof lineRefusals> {
   const { market, at } = transaction;
   const { lines, customer, ticksMax, unitsMax } = request;
   const holds = indexOf(market, holdsTable);
@@ -70,16 +75,16 @@ export function makeHold(
   if (request.ticks > ticksMax) return { reason: "hold-too-long", ticks: ticksMax };
   const requested = lines.reduce((sum, { quantity }) => sum + quantity, 0);
   if (requested > unitsMax) return { reason: "hold-too-large", requested, available: unitsMax };
-  const selected = selectLines(market, "buy", request);
+  const selected = checkAndAllocateLines(market, "buy", request);
   if ("reason" in selected) return selected;
   for (const line of selected) moveLine(transaction, line, "free", "held");
-  countLines(transaction, selected, customer, 1, market.position);
+  countPurchases(transaction, selected, customer, 1, market.position);
   const hold: Mutable<HoldRow> = {
     hold: request.hold,
     position: market.position,
     shape: request.shape,
     lines: selected,
-    totalMinor: totalOf(selected),
+    totalMinor: totalPriceOf(selected),
     at,
     tick: market.ticks,
     expires: ticks(market.ticks + request.ticks + partialTick),
@@ -93,12 +98,12 @@ export function makeHold(
 export function confirmHold(
   transaction: Transaction,
   request: Confirmation,
-): PlacedDecision | InactiveHoldRefusal | Mismatch | ValueOf<typeof refundRefusal> {
+): PlacedDecision | InactiveHoldRefusal | ConfirmationMismatch | ValueOf<typeof refundRefusal> {
   const hold = findActiveHold(transaction.market, request.hold);
   if ("reason" in hold) return hold;
-  const cause = refusalCause(hold, request.reference);
+  const cause = paymentRefusalCause(hold, request.reference);
   if (cause !== undefined) return { reason: "refund-due", cause };
-  return confirmationRefusal(hold, request) ?? convertHoldToOrder(transaction, hold, request);
+  return checkConfirmation(hold, request) ?? convertHoldToOrder(transaction, hold, request);
 }
 
 /** Turns an active hold into an order, at the prices of the hold. */
@@ -118,7 +123,14 @@ export function sellHeldUnits(
 ): PlacedDecision {
   for (const line of hold.lines) tradeLine(transaction, line, "held", "customers");
   // Recount the units: every current purchase limit applies to the order, even a limit that is newer than the hold.
-  countLines(transaction, hold.lines, hold.customer, 1, transaction.market.position, countedAt(hold));
+  countPurchases(
+    transaction,
+    hold.lines,
+    hold.customer,
+    1,
+    transaction.market.position,
+    purchasesCountedAt(hold),
+  );
   const placed = place();
   endHold(transaction, hold, "confirmed", placed.order);
   return placed;
@@ -140,7 +152,7 @@ export function releaseHold(
 ): HoldDecision | InactiveHoldRefusal {
   const hold = findActiveHold(transaction.market, id);
   if ("reason" in hold) return hold;
-  returnUnits(transaction, hold);
+  freeHeldUnits(transaction, hold);
   if (options.writeOff) writeOff(transaction, hold.position, hold.lines);
   if (hold.marks?.isOffer) options.onOfferWithdrawn?.(hold);
   return endHold(transaction, hold, "released");
@@ -161,7 +173,7 @@ export function releaseHolds(
   let [released, left] = [0, holdRules.of(transaction.market).releasedLinesPerCommand];
   for (const hold of holds) {
     if (left <= 0) break;
-    left -= sizeOf(hold);
+    left -= holdSizeInLines(hold);
     released++;
     releaseHold(transaction, hold.hold, filter);
     if (hold.marks?.isOffer && filter.onOfferWithdrawn !== undefined) break;
@@ -213,13 +225,13 @@ export function findActiveHold(market: Market, id: Hash128): HoldRow | InactiveH
 
 /** Ends an expired hold, and returns its units to the stock. */
 export function expireHold(transaction: Transaction, hold: HoldRow): HoldRow {
-  returnUnits(transaction, hold);
+  freeHeldUnits(transaction, hold);
   return endHold(transaction, hold, "expired").hold;
 }
 
-function returnUnits(transaction: Transaction, hold: HoldRow): void {
+function freeHeldUnits(transaction: Transaction, hold: HoldRow): void {
   for (const line of hold.lines) moveLine(transaction, line, "held", "free");
-  countLines(transaction, hold.lines, hold.customer, -1, countedAt(hold));
+  countPurchases(transaction, hold.lines, hold.customer, -1, purchasesCountedAt(hold));
 }
 
 function endHold(
@@ -281,13 +293,13 @@ export function expireHolds(transaction: Transaction): void {
   let lines = 0;
   for (const hold of expiredHolds(market, market.ticks)) {
     if (lines >= expiredLinesPerCommand) break;
-    lines += sizeOf(hold);
+    lines += holdSizeInLines(hold);
     expireHold(transaction, hold);
   }
   let left = expiredLinesPerCommand;
   for (const hold of indexOf(market, holdsTable).ended.byId.values()) {
     if (left <= 0 || market.ticks - (hold.end?.tick ?? 0) < endedHoldTicks) break;
-    left -= sizeOf(hold);
+    left -= holdSizeInLines(hold);
     removeRows(transaction, holdsTable, hold.position);
   }
 }

@@ -27,7 +27,8 @@ export function selectHolds(
   const item = name === undefined ? undefined : resolveItem(market, { kind: "name", name });
   const owner = buyer ?? customer;
   const listed = ids && new Set(ids.flatMap((id) => holds.active.byId.get(formatHash(id)) ?? []));
-  const candidates = owner === undefined ? (listed ?? holds.active.byId.values()) : holds.activeOf(owner);
+  const candidates =
+    owner === undefined ? (listed ?? holds.active.byId.values()) : holds.activeHoldsOf(owner);
   const matches = (hold: HoldRow): boolean =>
     hold.expires > market.ticks &&
     (name === undefined || partsOf(hold.lines).some(({ id }) => id === item?.id)) &&

@@ -14,12 +14,16 @@ import { smallWork } from "../../market/values/work.ts";
 import { correctionsSince } from "../../market/versions.ts";
 import { shippedBeforeRestore } from "../orders/replies.ts";
 import type { Confirmation } from "./confirmation.ts";
-import { hasOutcome, refusalCause } from "./payment-outcomes.ts";
+import { hasFinalOutcome, paymentRefusalCause } from "./payment-outcomes.ts";
 import { describeHold } from "./replies.ts";
 import type { HoldRow } from "./tables.ts";
 
-const droppedOrder = varint<OrderNumber>();
-const shippedHold = record("a shipped hold", { position: commandPosition, hold: hash, number: droppedOrder });
+const droppedOrderNumber = varint<OrderNumber>();
+const shippedHold = record("a shipped hold", {
+  position: commandPosition,
+  hold: hash,
+  number: droppedOrderNumber,
+});
 type ShippedHold = Described<typeof shippedHold>;
 
 class ShippedHoldIndex implements TableIndex<ShippedHold> {
@@ -53,15 +57,15 @@ export const shippedHoldsTable = table({
  * Refuses to confirm or settle a hold whose order was shipped and then dropped by a restore. `known` is the hold, if
  * the market has it. If that hold already stores an outcome for this payment, the outcome takes precedence.
  */
-export function shippedRefusal(
+export function checkShippedBeforeRestore(
   market: Market,
   { hold, reference }: Confirmation,
   known: HoldRow | undefined,
 ): ValueOf<typeof shippedBeforeRestore> | undefined {
   const { orders } = indexOf(market, shippedHoldsTable);
   const order = orders.size === 0 ? undefined : orders.get(formatHash(hold));
-  if (order === undefined || hasOutcome(known)) return undefined;
-  if (known !== undefined && refusalCause(known, reference) !== undefined) return undefined;
+  if (order === undefined || hasFinalOutcome(known)) return undefined;
+  if (known !== undefined && paymentRefusalCause(known, reference) !== undefined) return undefined;
   return { reason: "shipped-before-restore", order };
 }
 
@@ -83,7 +87,7 @@ export const keepShippedHold = command({
   kind: "keep-shipped-hold",
   code: 162,
   from: "leader",
-  body: { hold: hash, number: droppedOrder },
+  body: { hold: hash, number: droppedOrderNumber },
   refusals: [],
   decide(transaction, { hold, number }) {
     const { market } = transaction;
@@ -102,7 +106,7 @@ export const keepShippedKey = command({
   kind: "keep-shipped-key",
   code: 163,
   from: "client",
-  body: { number: droppedOrder },
+  body: { number: droppedOrderNumber },
   refusals: [shippedBeforeRestore],
   decide: (_, { number }) => ({ reason: "shipped-before-restore", order: number }),
   describe: ({ number }) => `keep that this request was shipped as order ${number}`,

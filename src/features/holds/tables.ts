@@ -107,16 +107,17 @@ export function withMetadata({ marks: before, ...hold }: HoldRow, pairs: Metadat
 }
 
 /** A hold's version increases with each change of its lines. */
-export const versionOf = ({ revision }: HoldRow): number => revision?.version ?? 1;
+export const holdVersion = ({ revision }: HoldRow): number => revision?.version ?? 1;
 
 /** Returns the position at which a hold's units were last added to its customer's purchase counts. */
-export const countedAt = ({ revision, position }: HoldRow): Position => revision?.position ?? position;
+export const purchasesCountedAt = ({ revision, position }: HoldRow): Position =>
+  revision?.position ?? position;
 
 /**
  * Returns a hold's size, in lines, for the limits on memory. One line is counted for each stock (an item at a location)
  * that it takes from, for every ten allowed locations, and for every 512 bytes of metadata.
  */
-export function sizeOf({
+export function holdSizeInLines({
   lines,
   sourcing: chosen,
   marks,
@@ -130,7 +131,7 @@ export function sizeOf({
 interface HoldGroup {
   /** The holds, keyed by their formatted ids, in the order in which they were made or last ended. */
   readonly byId: Map<string, HoldRow>;
-  /** The sum of `sizeOf` over these holds. Lines take most of a hold's memory. */
+  /** The sum of `holdSizeInLines` over these holds. Lines take most of a hold's memory. */
   lines: number;
 }
 
@@ -138,7 +139,7 @@ class HoldIndex implements TableIndex<HoldRow> {
   readonly active: HoldGroup = { byId: new Map(), lines: 0 };
   readonly ended: HoldGroup = { byId: new Map(), lines: 0 };
   /** For each item, the units that are held by active waiting-list offers. */
-  readonly offered = new Map<ItemId, number>();
+  readonly offeredUnits = new Map<ItemId, number>();
   /** The active holds, grouped by normalised customer name, in no particular order. */
   readonly #activeByCustomer = new Map<string, Set<HoldRow>>();
 
@@ -152,14 +153,14 @@ class HoldIndex implements TableIndex<HoldRow> {
   }
 
   /** Returns a customer's active holds, whichever spelling of the name they use. */
-  activeOf(customer: string): readonly HoldRow[] {
+  activeHoldsOf(customer: string): readonly HoldRow[] {
     return [...(this.#activeByCustomer.get(customerKey(customer)) ?? [])];
   }
 
-  #countOffer({ marks, lines }: HoldRow, sign: number): void {
+  #countOfferedUnits({ marks, lines }: HoldRow, sign: number): void {
     if (!marks?.isOffer) return;
     for (const { id, quantity } of partsOf(lines))
-      this.offered.set(id, (this.offered.get(id) ?? 0) + sign * quantity);
+      this.offeredUnits.set(id, (this.offeredUnits.get(id) ?? 0) + sign * quantity);
   }
 
   replace(before: HoldRow | undefined, after: HoldRow | undefined): void {
@@ -170,10 +171,10 @@ class HoldIndex implements TableIndex<HoldRow> {
     const key = formatHash(hold);
     if (before?.end?.position !== after?.end?.position || after === undefined) from?.byId.delete(key);
     to?.byId.set(key, after as HoldRow);
-    if (from !== undefined) from.lines -= sizeOf(before as HoldRow);
-    if (to !== undefined) to.lines += sizeOf(after as HoldRow);
-    if (from === this.active) this.#countOffer(before as HoldRow, -1);
-    if (to === this.active) this.#countOffer(after as HoldRow, 1);
+    if (from !== undefined) from.lines -= holdSizeInLines(before as HoldRow);
+    if (to !== undefined) to.lines += holdSizeInLines(after as HoldRow);
+    if (from === this.active) this.#countOfferedUnits(before as HoldRow, -1);
+    if (to === this.active) this.#countOfferedUnits(after as HoldRow, 1);
     if (before?.customer !== undefined && from === this.active) {
       const customer = customerKey(before.customer);
       const theirs = this.#activeByCustomer.get(customer);
@@ -216,7 +217,7 @@ export const holdsTable = table({
   compare: (a, b) => (a.end?.position ?? 0) - (b.end?.position ?? 0) || a.position - b.position,
   index: (rows) => new HoldIndex(rows),
   reserves: ({ end, lines }) => (end === undefined ? partsOf(lines) : []),
-  weight: (hold) => 1 + sizeOf(hold),
+  weight: (hold) => 1 + holdSizeInLines(hold),
   problem(rows, counters) {
     if (
       rows.some(

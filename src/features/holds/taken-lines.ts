@@ -1,5 +1,5 @@
 /**
- * Computes which free units a purchase, a hold, a change of a hold or an exchange would take. `takingPolicies` turns
+ * Computes which free units a purchase, a hold, a change of a hold or an exchange would take. `policiesForTakenUnits` turns
  * one check of those units into a policy for each of these commands. The checks are listed in app/policies.ts.
  */
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
@@ -11,7 +11,7 @@ import type { AnyDecision } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { type ExchangePlan, type ExchangeRequest, planExchange } from "../orders/exchanges.ts";
 import type { LinesRequest, OrderRequest } from "../orders/order-request.ts";
-import type { changeBody } from "./requests.ts";
+import type { changeHoldBody } from "./requests.ts";
 import { findActiveHold } from "./rules.ts";
 import type { HoldRow } from "./tables.ts";
 
@@ -22,7 +22,7 @@ export interface TakenLine {
   readonly quantity: number;
 }
 
-export interface Taking {
+export interface UnitsToTake {
   readonly admission: LinesRequest["admission"];
   /** The requested lines, minus the units that a changed hold already has, and without unknown items. */
   readonly lines: readonly TakenLine[];
@@ -34,7 +34,7 @@ export interface Taking {
   readonly requested: LinesRequest["lines"];
 }
 
-interface TakingCheck<Refusals> {
+interface TakenUnitsCheck<Refusals> {
   readonly refusals: readonly Refusals[];
   /**
    * Whether the check is needed at all. It is called first, so that a market that does not use the feature skips the
@@ -43,7 +43,7 @@ interface TakingCheck<Refusals> {
   applies(market: Market): boolean;
   decide<Decision extends AnyDecision>(
     transaction: Transaction,
-    taking: Taking,
+    taking: UnitsToTake,
     decide: () => Decision,
   ): Decision | ValueOf<Refusals>;
 }
@@ -64,7 +64,11 @@ export function takenLines(
   });
 }
 
-export function takingPolicies<Refusals>({ refusals, applies, decide: check }: TakingCheck<Refusals>) {
+export function policiesForTakenUnits<Refusals>({
+  refusals,
+  applies,
+  decide: check,
+}: TakenUnitsCheck<Refusals>) {
   const making: Policy<AnyCommand & LinesRequest & Partial<Pick<OrderRequest, "side">>, Refusals> = {
     refusals,
     decide(transaction, command, decide) {
@@ -78,7 +82,7 @@ export function takingPolicies<Refusals>({ refusals, applies, decide: check }: T
       );
     },
   };
-  const changing: Policy<AnyCommand & RecordOf<typeof changeBody>, Refusals> = {
+  const changing: Policy<AnyCommand & RecordOf<typeof changeHoldBody>, Refusals> = {
     refusals,
     decide(transaction, command, decide) {
       const { market, actor: { buyer } = {} } = transaction;

@@ -13,7 +13,7 @@ import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince, journalSince } from "../../market/versions.ts";
 import { locationAdded } from "../items/add-location.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
-import { decodeImportRows, importRows, rulesOfRows } from "./import-rows.ts";
+import { decodeImportRows, importRows, minRulesForRows } from "./import-rows.ts";
 import { importSettings, importSubcommands } from "./operation.ts";
 import {
   applyImport,
@@ -24,7 +24,7 @@ import {
   importRules,
   stageImport,
 } from "./rules.ts";
-import { importerTable, partsTable } from "./tables.ts";
+import { importerTable, stagedPartsTable } from "./tables.ts";
 
 const commandDefaults = { since: journalSince, loads: nothing, replies: [importReply] } as const;
 
@@ -38,7 +38,7 @@ const stageCommand = command({
   ...commandDefaults,
   kind: "stage-import",
   code: 23,
-  since: ({ rows, isDryRun }) => Math.max(rulesOfRows(rows), isDryRun ? integritySince : journalSince),
+  since: ({ rows, isDryRun }) => Math.max(minRulesForRows(rows), isDryRun ? integritySince : journalSince),
   from: "client",
   body: {
     /** The import's random id. */
@@ -89,7 +89,7 @@ const applyCommand = command({
   from: "frontend",
   body: {},
   due(market) {
-    const importing = indexOf(market, partsTable);
+    const importing = indexOf(market, stagedPartsTable);
     return importing.isAccepted ? Math.min(importing.parts.length, partsPerTick) : 0;
   },
   affects(_, writeSet) {
@@ -119,7 +119,7 @@ const hasLinkedItemsQuery = query({
 export const imports = {
   name: "imports",
   rules: importRules,
-  tables: [partsTable, importerTable],
+  tables: [stagedPartsTable, importerTable],
   commands: [stageCommand, commitCommand, applyCommand],
   queries: [hasLinkedItemsQuery],
   subcommands: importSubcommands,

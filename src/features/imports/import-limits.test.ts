@@ -1,7 +1,7 @@
 /** Tests the limits of imports whose items have many locations or variants. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
+import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
 import { goods, inSession, named, openShop, order, Shop } from "../../app/fixture.test-support.ts";
 import { commandWork, restoreMarket } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
@@ -12,25 +12,25 @@ import type { ImportRow } from "./import-rows.ts";
 
 const locations = Array.from({ length: 50 }, (_, i) => ({ name: `Store ${i}`, sells: true }));
 const stocks = locations.map(({ name }) => ({ location: name, quantity: 1 }));
-const itemsWith = (count: number, fields: object) =>
+const makeItems = (count: number, fields: object) =>
   Array.from({ length: count }, (_, i) => ({ name: `I${i}`, priceMinor: 1, quantity: 1, ...fields }));
-const edits = (count: number, fields: object): ImportRow[] =>
+const editRows = (count: number, fields: object): ImportRow[] =>
   Array.from({ length: count }, (_, i) => ({
     kind: "edit-item",
     item: { kind: "id", id: itemId(i + 1) },
     ...fields,
   }));
-const commit = (parts: number) =>
+const commitCommand = (parts: number) =>
   ({ kind: "commit-import", id: inSession(9), import: [1, 2, 3, 4], parts }) as const;
-const stores = { ...goods, locations, items: itemsWith(30, { stocks }) };
+const marketWithStores = { ...goods, locations, items: makeItems(30, { stocks }) };
 
 test("an import part whose items have many locations is applied in several commands, even after a restart", () => {
-  let shop = openShop(stores);
-  const late = edits(1, { priceMinor: 3 });
+  let shop = openShop(marketWithStores);
+  const late = editRows(1, { priceMinor: 3 });
   shop.run([
-    importPart(inSession(0), 0, edits(30, { priceMinor: 2 })),
-    importPart(inSession(1), 1, late),
-    commit(2),
+    stageImportCommand(inSession(0), 0, editRows(30, { priceMinor: 2 })),
+    stageImportCommand(inSession(1), 1, late),
+    commitCommand(2),
   ]);
   const changed: number[] = [];
   while (changed.length < 4) {
@@ -46,11 +46,11 @@ test("an import part whose items have many locations is applied in several comma
 });
 
 test("an import that lowers the stock of too many items with many locations is refused", () => {
-  const shop = openShop(stores);
+  const shop = openShop(marketWithStores);
   shop.overrideRules({ importRemovalCharactersMax: 10_000 });
   const { replies, items } = shop.run([
-    importPart(inSession(0), 0, edits(30, { delta: -1, supplied: 1 })),
-    commit(1),
+    stageImportCommand(inSession(0), 0, editRows(30, { delta: -1, supplied: 1 })),
+    commitCommand(1),
   ]);
   assert.deepEqual([replies.map(({ kind }) => kind), items], [["import", "refused"], []]);
 });
@@ -58,23 +58,23 @@ test("an import that lowers the stock of too many items with many locations is r
 test("an import that edits a product's existing variants does not count them twice towards the limit on variants", () => {
   const count = requestLimits.variantsPerProduct - 1;
   const product = { name: "Air" };
-  const shop = openShop({ ...goods, items: itemsWith(count, { product }) });
+  const shop = openShop({ ...goods, items: makeItems(count, { product }) });
   const add = (name: string): ImportRow => ({
     kind: "add-item",
     item: { name, priceMinor: 1, quantity: 0, product },
   });
   assert.equal(
-    shop.runOne(importPart(inSession(0), 0, [...edits(5, { product }), add("Last")])).kind,
+    shop.runOne(stageImportCommand(inSession(0), 0, [...editRows(5, { product }), add("Last")])).kind,
     "import",
   );
-  assert.equal(shop.runOne(importPart(inSession(1), 1, [add("One more")])).kind, "refused");
+  assert.equal(shop.runOne(stageImportCommand(inSession(1), 1, [add("One more")])).kind, "refused");
 });
 
 test("many locations raise an order's estimated work, and a market definition too large for one log entry is refused", () => {
   assert.match(
-    validateNewDefinition({ ...stores, items: itemsWith(1_000, { stocks }) })[0]?.problem ?? "",
+    validateNewDefinition({ ...marketWithStores, items: makeItems(1_000, { stocks }) })[0]?.problem ?? "",
     /bazaar import/,
   );
   const buy = order(inSession(0), "buy", named("I0", 1));
-  assert.ok(commandWork(buy, openShop(stores).market) >= 2 * commandWork(buy));
+  assert.ok(commandWork(buy, openShop(marketWithStores).market) >= 2 * commandWork(buy));
 });

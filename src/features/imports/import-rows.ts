@@ -21,7 +21,7 @@ import { hasStockFields } from "../../market/definition/definition.ts";
 import { itemDefinition, locationFields } from "../../market/definition/definition-codec.ts";
 import { hasRepeatedName } from "../../market/items/item-links.ts";
 import { defaultLocation, perLocation } from "../../market/items/item-stock.ts";
-import { termsSince } from "../../market/items/item-terms.ts";
+import { minRulesForTerms } from "../../market/items/item-terms.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { ownBytes } from "../../market/values/field-codecs.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
@@ -29,7 +29,7 @@ import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
 import { itemSource } from "./sources.ts";
 
-const firstEdit = member("kind", "edit-item", 17, {
+const originalEditRow = member("kind", "edit-item", 17, {
   item: record("an item's id", { kind: constant("id"), id: varint<ItemId>() }),
   ...editFields,
   /**
@@ -40,7 +40,7 @@ const firstEdit = member("kind", "edit-item", 17, {
 });
 
 /** Stock changes at locations other than `default`. Each includes the `supplied` counter from which it was computed. */
-const stocks = checked(
+const otherLocationChanges = checked(
   perLocation(record("a change of stock", { ...stockChangeFields, supplied: signed(2) })),
   (all) =>
     hasRepeatedName([defaultLocation, ...all.map(({ location }) => location)])
@@ -48,13 +48,13 @@ const stocks = checked(
       : undefined,
 );
 
-const members = [
+const rowKinds = [
   extendedMember(member("kind", "add-item", 2, { item: itemDefinition }), 170, {
     source: optional(1, itemSource),
   }),
-  extendedMember(firstEdit, 55, {
+  extendedMember(originalEditRow, 55, {
     ...linkFields,
-    stocks: optional(4, stocks),
+    stocks: optional(4, otherLocationChanges),
     source: optional(16, itemSource),
     /**
      * How many of the units that `stocks` adds are moved from the location `default` (moved-units.ts). `delta` does not
@@ -64,10 +64,10 @@ const members = [
   }),
   member("kind", "add-location", 51, locationFields),
 ] as const;
-export type ImportRow = OneOf<typeof members>;
+export type ImportRow = OneOf<typeof rowKinds>;
 
 export const importRow: Codec<ImportRow> = checked(
-  union("a row of an import", ({ kind }) => kind, members),
+  union("a row of an import", ({ kind }) => kind, rowKinds),
   (row) =>
     row.kind === "edit-item" && (row.delta === undefined) !== (row.supplied === undefined)
       ? "an import row must have both delta and supplied, or neither"
@@ -87,20 +87,24 @@ export const importRows = checked(ownBytes, (rows) => {
 });
 
 /** Returns the name and the SKU that an import row sets, if any. */
-export const textsOf = (row: ImportRow): { readonly name?: string; readonly sku?: string } =>
+export const nameAndSkuOf = (row: ImportRow): { readonly name?: string; readonly sku?: string } =>
   row.kind === "add-item" ? row.item : row.kind === "edit-item" ? (row.texts ?? {}) : {};
 
 type EditRow = Extract<ImportRow, { readonly kind: "edit-item" }>;
 
 /** Returns the row's stock changes, including the change at the default location. */
-export function stocksOfRow({ delta, supplied, stocks: others = [] }: EditRow): Described<typeof stocks> {
+export function stockChangesOfRow({
+  delta,
+  supplied,
+  stocks: others = [],
+}: EditRow): Described<typeof otherLocationChanges> {
   return delta === undefined || supplied === undefined
     ? others
     : [{ location: defaultLocation, delta, supplied }, ...others];
 }
 
 /** Returns an import row's edit without its stock reductions, which `commit-import` applies earlier. */
-export function additionsOf({
+export function editWithoutRemovals({
   kind: _,
   item: __,
   supplied: ___,
@@ -114,9 +118,9 @@ export function additionsOf({
   return { ...edit, ...(delta > 0 && { delta }), ...(added.length > 0 && { stocks: added }) };
 }
 
-function rulesOfRow(row: ImportRow): number {
+function minRulesForRow(row: ImportRow): number {
   if (row.kind === "add-location") return stockSince;
-  const terms = termsSince(row.kind === "add-item" ? row.item : row);
+  const terms = minRulesForTerms(row.kind === "add-item" ? row.item : row);
   if ("source" in row || "moved" in row) return Math.max(terms, integritySince);
   const hasStocks =
     row.kind === "add-item"
@@ -126,8 +130,8 @@ function rulesOfRow(row: ImportRow): number {
 }
 
 /** Returns the lowest rules version that supports all of the rows. */
-export function rulesOfRows(rows: Uint8Array): number {
+export function minRulesForRows(rows: Uint8Array): number {
   let version = journalSince;
-  for (const row of decodeImportRows(rows)) version = Math.max(version, rulesOfRow(row));
+  for (const row of decodeImportRows(rows)) version = Math.max(version, minRulesForRow(row));
   return version;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
+import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
 import { findItem, inSession, named, openShop, order, Shop, tick } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { restoreMarket, schema } from "../../app/schema.ts";
@@ -12,41 +12,52 @@ import { encodeState, readState } from "../../market/state/state-codec.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
 import type { ImportRow } from "./import-rows.ts";
 import { importRules } from "./rules.ts";
-import { partsTable } from "./tables.ts";
+import { stagedPartsTable } from "./tables.ts";
 
 const lamp = { kind: "id", id: itemId(1) } as const;
 const rope = { kind: "id", id: itemId(2) } as const;
-const add = (name: string, sku?: string): ImportRow => ({
+const addItemRow = (name: string, sku?: string): ImportRow => ({
   kind: "add-item",
   item: { name, priceMinor: 5, quantity: 6, ...(sku !== undefined && { sku }) },
 });
-const stage = (part: number, ...rows: readonly ImportRow[]): Command =>
-  importPart(inSession(10 + part), part, rows);
-const commit = (parts: number, sequence = 30): Command => {
+const stageCommand = (part: number, ...rows: readonly ImportRow[]): Command =>
+  stageImportCommand(inSession(10 + part), part, rows);
+const commitCommand = (parts: number, sequence = 30): Command => {
   return { kind: "commit-import", id: inSession(sequence), import: [1, 2, 3, 4], parts };
 };
 const applyPart: Command = { kind: "apply-import" };
-const first = stage(0, add("New"), { kind: "edit-item", item: lamp, delta: -4, supplied: 10, priceMinor: 7 });
-const second = stage(1, add("Other"), { kind: "edit-item", item: rope, delta: 3, supplied: 50 });
+const firstPart = stageCommand(0, addItemRow("New"), {
+  kind: "edit-item",
+  item: lamp,
+  delta: -4,
+  supplied: 10,
+  priceMinor: 7,
+});
+const secondPart = stageCommand(1, addItemRow("Other"), {
+  kind: "edit-item",
+  item: rope,
+  delta: 3,
+  supplied: 50,
+});
 
 /** Returns the name, stock and price of every item. */
-const shown = (shop: Shop): readonly string[] =>
+const itemSummaries = (shop: Shop): readonly string[] =>
   [...shop.rowsOf(itemsTable).values()].map(
     ({ name, quantity, priceMinor }) => `${name} ${quantity} ${priceMinor}`,
   );
-const before = ["Lamp 10 500", "Rope 50 150", "Äpfel 0 3"];
+const initialSummaries = ["Lamp 10 500", "Rope 50 150", "Äpfel 0 3"];
 
 test("a staged import changes nothing until it is accepted, and is then applied part by part", () => {
   const shop = openShop();
-  shop.run([first, second]);
-  assert.deepEqual(shown(shop), before);
-  assert.deepEqual(shop.runOne(commit(2)), { kind: "import", position: 5, parts: 2 });
+  shop.run([firstPart, secondPart]);
+  assert.deepEqual(itemSummaries(shop), initialSummaries);
+  assert.deepEqual(shop.runOne(commitCommand(2)), { kind: "import", position: 5, parts: 2 });
   // The import's stock reductions take effect at once, so that nobody can buy those units.
-  assert.deepEqual(shown(shop), ["Lamp 6 500", "Rope 50 150", "Äpfel 0 3"]);
+  assert.deepEqual(itemSummaries(shop), ["Lamp 6 500", "Rope 50 150", "Äpfel 0 3"]);
   assert.equal(shop.runOne({ kind: "apply-import" }).kind, "import");
   assert.deepEqual(shop.runOne(applyPart), { kind: "import", position: 7, parts: 0 });
-  assert.deepEqual(shown(shop), ["Lamp 6 7", "Rope 53 150", "Äpfel 0 3", "New 6 5", "Other 6 5"]);
-  assert.equal(shop.rowsOf(partsTable).size, 0);
+  assert.deepEqual(itemSummaries(shop), ["Lamp 6 7", "Rope 53 150", "Äpfel 0 3", "New 6 5", "Other 6 5"]);
+  assert.equal(shop.rowsOf(stagedPartsTable).size, 0);
   const moved = shop.journal.flatMap(({ entries }) =>
     entries.map((entry) => ("delta" in entry ? entry.delta : entry.kind)),
   );
@@ -56,16 +67,16 @@ test("a staged import changes nothing until it is accepted, and is then applied 
 
 test("a dry run of an import changes no items, and leaves no staged parts behind", () => {
   const shop = openShop();
-  shop.run([first, { ...commit(1), isDryRun: true } as Command, applyPart]);
-  assert.deepEqual(shown(shop), before);
-  assert.equal(shop.rowsOf(partsTable).size, 0);
+  shop.run([firstPart, { ...commitCommand(1), isDryRun: true } as Command, applyPart]);
+  assert.deepEqual(itemSummaries(shop), initialSummaries);
+  assert.equal(shop.rowsOf(stagedPartsTable).size, 0);
 });
 
 test("if units are sold just before an import moves them to another location, that location receives fewer", () => {
   const shop = openShop();
   const stocks = [{ location: "north", delta: 12, supplied: 0 }];
   const move = { kind: "edit-item", item: lamp, delta: 0, supplied: 10, stocks, moved: 10 } as const;
-  shop.run([stage(0, { kind: "add-location", name: "north", sells: true }, move), commit(1)]);
+  shop.run([stageCommand(0, { kind: "add-location", name: "north", sells: true }, move), commitCommand(1)]);
   shop.run([order(inSession(40), "buy", named("Lamp", 3)), applyPart]);
   const [item] = shop.market.items;
   assert.deepEqual([item?.quantity, item?.places?.[0]?.quantity], [9, 9]);
@@ -74,38 +85,38 @@ test("if units are sold just before an import moves them to another location, th
 test("an import is refused if it adds an item whose identity in the source shop system was already imported", () => {
   const shop = openShop();
   const sourced = (name: string) => ({
-    ...add(name),
+    ...addItemRow(name),
     source: { system: "shop", handle: "jug", variant: "" },
   });
-  shop.run([stage(0, sourced("Jug")), commit(1), applyPart]);
-  assert.equal(shop.runOne(importPart(inSession(40), 0, [sourced("Pitcher")])).kind, "refused");
-  assert.equal(shop.runOne(importPart(inSession(41), 0, [add("Pitcher")])).kind, "import");
+  shop.run([stageCommand(0, sourced("Jug")), commitCommand(1), applyPart]);
+  assert.equal(shop.runOne(stageImportCommand(inSession(40), 0, [sourced("Pitcher")])).kind, "refused");
+  assert.equal(shop.runOne(stageImportCommand(inSession(41), 0, [addItemRow("Pitcher")])).kind, "import");
 });
 
 test("if one row of an import is refused, the whole import is dropped and no item changes", () => {
   const impossible: readonly (readonly [reason: string, rows: readonly ImportRow[]])[] = [
-    ["name-taken", [add("Äpfel")]],
-    ["name-taken", [add("NEW")]],
-    ["sku-taken", [add("A", "1"), add("B", "1")]],
+    ["name-taken", [addItemRow("Äpfel")]],
+    ["name-taken", [addItemRow("NEW")]],
+    ["sku-taken", [addItemRow("A", "1"), addItemRow("B", "1")]],
     ["max-quantity-exceeded", [{ kind: "edit-item", item: rope, delta: 51, supplied: 50 }]],
     ["item-not-found", [{ kind: "edit-item", item: { kind: "id", id: itemId(9) } }]],
   ];
   for (const [reason, rows] of impossible) {
     const shop = openShop();
-    shop.run([first]);
-    const reply = shop.runOne(stage(1, ...rows));
+    shop.run([firstPart]);
+    const reply = shop.runOne(stageCommand(1, ...rows));
     assert.ok(reply.kind === "refused" && reply.refusal.reason === reason, JSON.stringify(reply));
-    const late = shop.runOne(commit(1));
+    const late = shop.runOne(commitCommand(1));
     assert.ok(late.kind === "refused" && late.refusal.reason === "import-dropped");
-    assert.deepEqual(shown(shop), before);
-    assert.equal(shop.rowsOf(partsTable).size, 0);
+    assert.deepEqual(itemSummaries(shop), initialSummaries);
+    assert.equal(shop.rowsOf(stagedPartsTable).size, 0);
   }
 });
 
 test("an import is refused if it would remove units that were sold meanwhile", () => {
   const shop = openShop();
-  shop.run([first, order(inSession(1), "buy", named("Lamp", 7))]);
-  const reply = shop.runOne(commit(1));
+  shop.run([firstPart, order(inSession(1), "buy", named("Lamp", 7))]);
+  const reply = shop.runOne(commitCommand(1));
   assert.ok(reply.kind === "refused" && reply.refusal.reason === "insufficient-stock");
   assert.equal(findItem(shop.market, lamp)?.quantity, 3);
   assert.equal(
@@ -115,10 +126,12 @@ test("an import is refused if it would remove units that were sold meanwhile", (
 });
 
 test("an import does not add units if the stock has changed since it computed the difference", () => {
-  const add = stage(0, { kind: "edit-item", item: lamp, delta: 5, supplied: 10 });
-  const again = importPart(inSession(50), 0, [{ kind: "edit-item", item: lamp, delta: 5, supplied: 10 }]);
+  const add = stageCommand(0, { kind: "edit-item", item: lamp, delta: 5, supplied: 10 });
+  const again = stageImportCommand(inSession(50), 0, [
+    { kind: "edit-item", item: lamp, delta: 5, supplied: 10 },
+  ]);
   const shop = openShop();
-  shop.run([order(inSession(1), "buy", named("Lamp", 2)), add, commit(1), applyPart, applyPart]);
+  shop.run([order(inSession(1), "buy", named("Lamp", 2)), add, commitCommand(1), applyPart, applyPart]);
   const reply = shop.runOne(again);
   assert.ok(reply.kind === "refused" && reply.refusal.reason === "stock-changed", JSON.stringify(reply));
   assert.equal(findItem(shop.market, lamp)?.quantity, 13);
@@ -129,7 +142,11 @@ test("a staged import blocks item edits and other imports, until it is dropped f
   const edit = (sequence: number): Command => {
     return { kind: "change-item", id: inSession(sequence), item: lamp, priceMinor: 1 };
   };
-  const [, refused, other] = shop.run([first, edit(1), importPart(inSession(40), 0, [add("X")])]).replies;
+  const [, refused, other] = shop.run([
+    firstPart,
+    edit(1),
+    stageImportCommand(inSession(40), 0, [addItemRow("X")]),
+  ]).replies;
   for (const reply of [refused, other])
     assert.ok(reply?.kind === "refused" && reply.refusal.reason === "import-in-progress");
   shop.run(Array(importRules.of(shop.market).importIdleTicks).fill(tick));
@@ -138,7 +155,7 @@ test("a staged import blocks item edits and other imports, until it is dropped f
 });
 
 test("an import gives the same result if the state is encoded and restored after any of its steps", () => {
-  const steps = [first, second, commit(2), applyPart, applyPart];
+  const steps = [firstPart, secondPart, commitCommand(2), applyPart, applyPart];
   const whole = openShop();
   whole.run(steps);
   for (let done = 0; done <= steps.length; done++) {

@@ -4,10 +4,10 @@ import { choice, text, texts, toggle } from "../../lib/command-line/flags.ts";
 import type { Settings } from "../../lib/command-line/setting.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 
-export const similarRows = ["warn", "ask", "same", "new"] as const;
+export const similarRowModes = ["warn", "ask", "same", "new"] as const;
 
 /** What an import does with a new row that resembles an existing item, and may be that item with a corrected title. */
-export type SimilarRows = (typeof similarRows)[number];
+export type SimilarRowMode = (typeof similarRowModes)[number];
 
 export const importSettings = {
   importSimilar: {
@@ -27,7 +27,7 @@ export const importSubcommands = {
       "dry-run": toggle("only show what would change, and every problem with its line"),
       "set-stock": toggle("replace the stock of existing items by the file's quantities"),
       similar: choice(
-        similarRows,
+        similarRowModes,
         "for rows that look like items with corrected titles: add them with a warning, ask first, or say what they are; default: the market's --import-similar",
       ),
       decimal: choice(["comma", "point"], "the decimal separator, if it cannot be detected from the file"),

@@ -5,21 +5,21 @@
 import type { ItemId } from "../../lib/units.ts";
 import type { LocationDefinition } from "../../market/definition/definition.ts";
 import { foldName } from "../../market/values/names.ts";
-import { type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
+import { type ImportRow, nameAndSkuOf, stockChangesOfRow } from "./import-rows.ts";
 
-/** What the staged rows of an import reserve. All names are case-folded, except those in `usable`. */
+/** What the staged rows of an import reserve. All names are case-folded, except those in `possibleComponents`. */
 export class ImportReservations {
-  additions = 0;
+  addedItemCount = 0;
   readonly names = new Set<string>();
   readonly skus = new Set<string>();
   readonly locations = new Map<string, LocationDefinition>();
   /** The ids of the items that will join each product. New items are listed as 0. */
-  readonly joining = new Map<string, number[]>();
+  readonly joiningVariants = new Map<string, number[]>();
   /** The names of the new items that are not bundles, and so can be components. */
-  readonly usable = new Set<string>();
-  /** `users` has the existing items that will become bundles, and `used` those that will become components. */
-  readonly users = new Set<ItemId>();
-  readonly used = new Set<ItemId>();
+  readonly possibleComponents = new Set<string>();
+  /** `newBundles` has the existing items that will become bundles, and `newComponents` those that will become components. */
+  readonly newBundles = new Set<ItemId>();
+  readonly newComponents = new Set<ItemId>();
   /** The units to be removed from each item, by location. */
   readonly removals = new Map<ItemId, Map<string, number>>();
 
@@ -30,24 +30,24 @@ export class ImportReservations {
 
   add(row: ImportRow): void {
     if (row.kind === "add-location") return void this.locations.set(foldName(row.name), row);
-    const { name, sku } = textsOf(row);
+    const { name, sku } = nameAndSkuOf(row);
     if (name !== undefined) this.names.add(foldName(name));
     if (sku !== undefined) this.skus.add(sku);
     const { product, uses = [] } = row.kind === "add-item" ? row.item : row;
     if (product) {
-      const items = this.joining.get(foldName(product.name)) ?? [];
+      const items = this.joiningVariants.get(foldName(product.name)) ?? [];
       items.push(row.kind === "add-item" ? 0 : row.item.id);
-      this.joining.set(foldName(product.name), items);
+      this.joiningVariants.set(foldName(product.name), items);
     }
-    for (const { item } of uses) if (item.kind === "id") this.used.add(item.id);
+    for (const { item } of uses) if (item.kind === "id") this.newComponents.add(item.id);
     if (row.kind === "add-item") {
-      this.additions++;
-      if (uses.length === 0) this.usable.add(row.item.name);
+      this.addedItemCount++;
+      if (uses.length === 0) this.possibleComponents.add(row.item.name);
       return undefined;
     }
     const { id } = row.item;
-    if (uses.length > 0) this.users.add(id);
-    for (const { location, delta } of stocksOfRow(row).filter((stock) => stock.delta < 0)) {
+    if (uses.length > 0) this.newBundles.add(id);
+    for (const { location, delta } of stockChangesOfRow(row).filter((stock) => stock.delta < 0)) {
       const units = this.removals.get(id) ?? new Map<string, number>();
       this.removals.set(id, units.set(foldName(location), (units.get(foldName(location)) ?? 0) - delta));
     }

@@ -21,13 +21,13 @@ import type { Transaction } from "../../market/state/transaction.ts";
 import { putRow, removeRows } from "../../market/state/transaction.ts";
 import { journalSince } from "../../market/versions.ts";
 import { addLocation } from "../items/add-location.ts";
-import { addItem, additionRefusal, applyEdit, editRefusal } from "../items/rules.ts";
+import { addItem, applyEdit, checkItemEdit, checkNewItem } from "../items/rules.ts";
 import { dropDryRun, dropImport } from "./drop-import.ts";
-import { additionsOf, decodeImportRows, type ImportRow, importRow } from "./import-rows.ts";
+import { decodeImportRows, editWithoutRemovals, type ImportRow, importRow } from "./import-rows.ts";
 import { withMovedUnits } from "./moved-units.ts";
 import { sourcesTable } from "./sources.ts";
-import { rowRefusal, rowRefusals } from "./staging-refusal.ts";
-import { importerTable, isImporting, partsTable } from "./tables.ts";
+import { checkImportRow, rowRefusals } from "./staging-refusal.ts";
+import { importerTable, isImporting, stagedPartsTable } from "./tables.ts";
 
 export const importRules = ruleSet(
   {
@@ -81,7 +81,7 @@ function stockDataSize(market: Market, { places = [], links }: Item): number {
 
 function addPart(transaction: Transaction, id: Hash128, rows: Uint8Array, isDryRun = false): void {
   const { position, ticks: tick } = transaction.market;
-  putRow(transaction, partsTable, { position, import: id, tick, rows, ...(isDryRun && { isDryRun }) });
+  putRow(transaction, stagedPartsTable, { position, import: id, tick, rows, ...(isDryRun && { isDryRun }) });
 }
 
 export function stageImport(
@@ -97,7 +97,7 @@ export function stageImport(
     if (isImporting(market) || importRules.of(market).importBytesMax === 0)
       return { reason: "import-in-progress" };
   } else if (!isStagedWithParts(market, id, part)) return { reason: "import-dropped" };
-  const refused = rowsRefusal(market, rows);
+  const refused = checkAndReserveRows(market, rows);
   if (refused !== undefined) {
     dropImport(transaction);
     return refused;
@@ -108,16 +108,16 @@ export function stageImport(
 
 /** Whether this import is the staged one, and has exactly the given number of parts. */
 export function isStagedWithParts(market: Market, id: Hash128, count: number): boolean {
-  const { parts, isAccepted } = indexOf(market, partsTable);
+  const { parts, isAccepted } = indexOf(market, stagedPartsTable);
   return parts[0] !== undefined && equalHash(parts[0].import, id) && parts.length === count && !isAccepted;
 }
 
-function rowsRefusal(market: Market, rows: Uint8Array): Refusal | undefined {
-  const [importing, rules] = [indexOf(market, partsTable), importRules.of(market)];
+function checkAndReserveRows(market: Market, rows: Uint8Array): Refusal | undefined {
+  const [importing, rules] = [indexOf(market, stagedPartsTable), importRules.of(market)];
   if (importing.bytes + rows.length > rules.importBytesMax)
     return { reason: "out-of-range", what: "the size of the import" };
   for (const row of decodeImportRows(rows)) {
-    const refused = rowRefusal(market, row);
+    const refused = checkImportRow(market, row);
     if (refused !== undefined) return refused;
     importing.reserved.add(row);
   }
@@ -131,7 +131,7 @@ function rowsRefusal(market: Market, rows: Uint8Array): Refusal | undefined {
 export function commitImport(transaction: Transaction, id: Hash128, parts: number, isDryRun = false): Result {
   const { market } = transaction;
   if (!isStagedWithParts(market, id, parts)) return { reason: "import-dropped" };
-  const removals = Array.from(indexOf(market, partsTable).reserved.removals, ([item, units]) => {
+  const removals = Array.from(indexOf(market, stagedPartsTable).reserved.removals, ([item, units]) => {
     const stocks = Array.from(units, ([location, removed]) => ({ location, delta: -removed }));
     const first = stocks.find(({ location }) => location === defaultLocation);
     const others = stocks.filter((stock) => stock !== first);
@@ -144,7 +144,7 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
   for (const [item, edit] of removals) {
     characters += stockDataSize(market, item);
     const isTooLarge = characters > importRules.of(market).importRemovalCharactersMax;
-    const refused = isTooLarge ? tooManyRemovals : editRefusal(market, item, edit);
+    const refused = isTooLarge ? tooManyRemovals : checkItemEdit(market, item, edit);
     if (refused !== undefined) {
       dropImport(transaction);
       return refused;
@@ -163,7 +163,7 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
 /** Applies rows from the next part of the accepted import. Returns how many parts remain. */
 export function applyImport(transaction: Transaction): number {
   const { market } = transaction;
-  const { parts, isAccepted } = indexOf(market, partsTable);
+  const { parts, isAccepted } = indexOf(market, stagedPartsTable);
   const [part] = parts;
   if (part === undefined || !isAccepted) return 0;
   transaction.actor = rowsOf(market, importerTable).get(1)?.by;
@@ -176,10 +176,10 @@ export function applyImport(transaction: Transaction): number {
     if (item !== undefined) left -= stockDataSize(market, item);
   }
   if (reader.remaining > 0) {
-    putRow(transaction, partsTable, { ...part, rows: part.rows.slice(-reader.remaining) });
+    putRow(transaction, stagedPartsTable, { ...part, rows: part.rows.slice(-reader.remaining) });
     return parts.length;
   }
-  removeRows(transaction, partsTable, part.position);
+  removeRows(transaction, stagedPartsTable, part.position);
   // The last part has no rows. It only marks the import as accepted.
   if (parts.length === 1) dropImport(transaction);
   return parts.length;
@@ -191,14 +191,14 @@ function applyRow(transaction: Transaction, row: ImportRow): Item | undefined {
   if (row.kind === "add-location") return void addLocation(transaction, row);
   if (row.kind === "add-item") {
     assert(
-      additionRefusal(market, row.item) === undefined,
+      checkNewItem(market, row.item) === undefined,
       () => `an accepted import cannot add ${row.item.name}`,
     );
     return itemWithId(market, addItem(transaction, row.item).id);
   }
   // Only additions remain, because `commitImport` has already removed units.
   const item = itemWithId(market, row.item.id);
-  const edit = withMovedUnits(item, additionsOf(row), row.moved);
+  const edit = withMovedUnits(item, editWithoutRemovals(row), row.moved);
   if (Object.keys(edit).length > 0) applyEdit(transaction, item, edit);
   return item;
 }
@@ -206,7 +206,7 @@ function applyRow(transaction: Transaction, row: ImportRow): Item | undefined {
 /** Drops a stalled import. Otherwise an import whose front-end has died would block item edits for ever. */
 export function dropIdleImport(transaction: Transaction): void {
   const { market } = transaction;
-  const { parts, isAccepted } = indexOf(market, partsTable);
+  const { parts, isAccepted } = indexOf(market, stagedPartsTable);
   const last = parts.at(-1);
   if (last !== undefined && !isAccepted && market.ticks - last.tick >= importRules.of(market).importIdleTicks)
     dropImport(transaction);

@@ -25,9 +25,9 @@ const sourceRow = record("an imported item", { item: existingItemId, source: ite
 type SourceRow = Described<typeof sourceRow>;
 
 class SourceIndex implements TableIndex<SourceRow> {
-  readonly #rows = new Map<string, readonly SourceRow[]>();
+  readonly #rowsByHandle = new Map<string, readonly SourceRow[]>();
   /** Item ids by variant digest. Most digests match a single item, whose id is then stored without a set. */
-  readonly #variants = new Map<string, ItemId | Set<ItemId>>();
+  readonly #itemsByVariant = new Map<string, ItemId | Set<ItemId>>();
 
   constructor(rows: readonly SourceRow[]) {
     for (const row of rows) this.replace(undefined, row);
@@ -35,29 +35,29 @@ class SourceIndex implements TableIndex<SourceRow> {
 
   /** Returns the rows with this handle, in no particular order. */
   get(handle: string): readonly SourceRow[] {
-    return this.#rows.get(handle) ?? [];
+    return this.#rowsByHandle.get(handle) ?? [];
   }
 
-  withVariant(variant: string): readonly ItemId[] {
-    const items = this.#variants.get(variant) ?? [];
+  itemsWithVariant(variant: string): readonly ItemId[] {
+    const items = this.#itemsByVariant.get(variant) ?? [];
     return typeof items === "number" ? [items] : [...items];
   }
 
   replace(before: SourceRow | undefined, after: SourceRow | undefined): void {
     if (before !== undefined) {
       const others = this.get(before.source.handle).filter(({ item }) => item !== before.item);
-      if (others.length > 0) this.#rows.set(before.source.handle, others);
-      else this.#rows.delete(before.source.handle);
-      const items = this.#variants.get(before.source.variant);
+      if (others.length > 0) this.#rowsByHandle.set(before.source.handle, others);
+      else this.#rowsByHandle.delete(before.source.handle);
+      const items = this.#itemsByVariant.get(before.source.variant);
       if (items instanceof Set && items.size > 1) items.delete(before.item);
-      else this.#variants.delete(before.source.variant);
+      else this.#itemsByVariant.delete(before.source.variant);
     }
     if (after === undefined) return;
     const { handle, variant } = after.source;
-    this.#rows.set(handle, this.get(handle).concat(after));
-    const items = this.#variants.get(variant);
+    this.#rowsByHandle.set(handle, this.get(handle).concat(after));
+    const items = this.#itemsByVariant.get(variant);
     if (items instanceof Set) items.add(after.item);
-    else this.#variants.set(variant, items === undefined ? after.item : new Set([items, after.item]));
+    else this.#itemsByVariant.set(variant, items === undefined ? after.item : new Set([items, after.item]));
   }
 }
 
@@ -111,7 +111,7 @@ const relatedItemsQuery = query({
   row: foundSource,
   run: (market, { variants, products }): readonly FoundSource[] =>
     [
-      ...variants.flatMap((variant) => indexOf(market, sourcesTable).withVariant(variant)),
+      ...variants.flatMap((variant) => indexOf(market, sourcesTable).itemsWithVariant(variant)),
       ...products.flatMap((name) => variantsOf(market, name).map(({ id }) => id)),
     ].map((item) => rowsOf(market, sourcesTable).get(item) ?? { item }),
 });

@@ -9,27 +9,27 @@ import { type Item, indexOf, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import { foldName } from "../../market/values/names.ts";
-import { locationRefusal, locationRefusals } from "../items/add-location.ts";
+import { checkNewLocation, locationRefusals } from "../items/add-location.ts";
 import { editRefusals, stockChanged } from "../items/changes.ts";
-import { productRefusal, usesRefusal } from "../items/link-refusals.ts";
-import { additionRefusal, editRefusal } from "../items/rules.ts";
+import { checkComponents, checkRoomInProduct } from "../items/link-refusals.ts";
+import { checkItemEdit, checkNewItem } from "../items/rules.ts";
 import type { FindLocation } from "../items/stock-changes.ts";
 import { importInProgress } from "./import-lock.ts";
-import { additionsOf, type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
+import { editWithoutRemovals, type ImportRow, nameAndSkuOf, stockChangesOfRow } from "./import-rows.ts";
 import { withMovedUnits } from "./moved-units.ts";
 import { isSourceTaken } from "./sources.ts";
-import { partsTable } from "./tables.ts";
+import { stagedPartsTable } from "./tables.ts";
 
 export const rowRefusals = [...editRefusals, ...locationRefusals, stockChanged, importInProgress] as const;
 type Refusal = OneOf<typeof rowRefusals>;
 
-export function rowRefusal(market: Market, row: ImportRow): Refusal | undefined {
-  const { names, skus, additions, locations } = indexOf(market, partsTable).reserved;
+export function checkImportRow(market: Market, row: ImportRow): Refusal | undefined {
+  const { names, skus, addedItemCount: additions, locations } = indexOf(market, stagedPartsTable).reserved;
   if (row.kind === "add-location")
     return locations.has(foldName(row.name))
       ? { reason: "location-taken", location: row.name }
-      : locationRefusal(market, row.name, locations.size);
-  const { name, sku } = textsOf(row);
+      : checkNewLocation(market, row.name, locations.size);
+  const { name, sku } = nameAndSkuOf(row);
   if (sku !== undefined && skus.has(sku)) return { reason: "sku-taken", sku };
   if (name !== undefined && names.has(foldName(name))) return { reason: "name-taken", name };
   const owner = row.kind === "edit-item" ? row.item.id : undefined;
@@ -38,31 +38,36 @@ export function rowRefusal(market: Market, row: ImportRow): Refusal | undefined 
   const find: FindLocation = (given) => findLocation(market, given) ?? locations.get(foldName(given));
   if (row.kind === "add-item") {
     const { product, uses, ...item } = row.item;
-    return additionRefusal(market, item, additions, find) ?? linksRefusal(market, undefined, product, uses);
+    return checkNewItem(market, item, additions, find) ?? checkRowLinks(market, undefined, product, uses);
   }
   const item = market.items[row.item.id - 1];
   if (item === undefined) return { reason: "item-not-found", item: referenceText(row.item) };
   // Orders and holds do not change `supplied`, so a difference means that somebody has edited the stock.
-  for (const { location, supplied } of stocksOfRow(row)) {
+  for (const { location, supplied } of stockChangesOfRow(row)) {
     const stock = stockAt(item, find(location)?.name ?? location);
     if (supplied !== stock.supplied)
       return { reason: "stock-changed", id: item.id, name: item.name, onHand: onHand(stock) };
   }
-  const { product, uses, ...edit } = withMovedUnits(item, additionsOf(row), row.moved);
-  return editRefusal(market, item, edit, find) ?? linksRefusal(market, item, product ?? undefined, uses);
+  const { product, uses, ...edit } = withMovedUnits(item, editWithoutRemovals(row), row.moved);
+  return checkItemEdit(market, item, edit, find) ?? checkRowLinks(market, item, product ?? undefined, uses);
 }
 
 /**
  * Checks the product and the components that an import row gives to an item. A component is named by its id, or by its
  * name if an earlier row adds it.
  */
-function linksRefusal(
+function checkRowLinks(
   market: Market,
   item: Item | undefined,
   product?: ProductRequest,
   uses: UsesRequest = [],
 ): Refusal | undefined {
-  const { joining, usable, users, used } = indexOf(market, partsTable).reserved;
+  const {
+    joiningVariants: joining,
+    possibleComponents: usable,
+    newBundles: users,
+    newComponents: used,
+  } = indexOf(market, stagedPartsTable).reserved;
   const key = foldName(product?.name ?? "");
   const given = joining.get(key) ?? [];
   const isNew = (id: number): boolean => foldName(market.items[id - 1]?.links?.product?.name ?? "") !== key;
@@ -70,8 +75,8 @@ function linksRefusal(
   // fails.
   const full =
     product &&
-    productRefusal(market, item, product, given.length) &&
-    productRefusal(market, item, product, given.filter(isNew).length);
+    checkRoomInProduct(market, item, product, given.length) &&
+    checkRoomInProduct(market, item, product, given.filter(isNew).length);
   if (full !== undefined) return full;
   if (item !== undefined && uses.length > 0 && used.has(item.id))
     return { reason: "uses-nested", name: item.name };
@@ -85,7 +90,7 @@ function linksRefusal(
     else if (added.has(name)) return { reason: "uses-repeated", name };
     else added.add(name);
   }
-  return usesRefusal(
+  return checkComponents(
     market,
     item,
     uses.filter((use) => use.item.kind === "id"),

@@ -18,7 +18,7 @@ import { changesLinks, type LinkEdit, linksOfAddition } from "../items/link-edit
 import { decodeImportRows, importRows } from "./import-rows.ts";
 import { ImportReservations } from "./reserved.ts";
 
-const firstPartRow = record("a part of an import", {
+const originalPartRow = record("a part of an import", {
   /** The position of the command that staged this part. */
   position: commandPosition,
   import: hash,
@@ -26,7 +26,7 @@ const firstPartRow = record("a part of an import", {
   /** A final part without rows marks the import as accepted. */
   rows: importRows,
 });
-const partRow = extendedRecord(firstPartRow, 1, { isDryRun: optional(1, constant(true)) });
+const partRow = extendedRecord(originalPartRow, 1, { isDryRun: optional(1, constant(true)) });
 export type StagedPart = Described<typeof partRow>;
 
 interface PartLinks {
@@ -75,7 +75,7 @@ class ImportIndex implements TableIndex<StagedPart> {
 /** Storing this many bytes of a part costs as much as storing one short row. */
 const bytesPerRow = 100;
 
-export const partsTable = table({
+export const stagedPartsTable = table({
   name: "staged_parts",
   since: journalSince,
   code: 7,
@@ -108,4 +108,4 @@ export const importerTable = table({
   key: ["id"],
 });
 
-export const isImporting = (market: Market): boolean => rowsOf(market, partsTable).size > 0;
+export const isImporting = (market: Market): boolean => rowsOf(market, stagedPartsTable).size > 0;

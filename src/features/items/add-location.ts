@@ -34,7 +34,7 @@ export const locationRefusals = [
 /**
  * Checks that a location with this name can be added. `others` is the number of locations that will be added before it.
  */
-export function locationRefusal(
+export function checkNewLocation(
   market: Market,
   name: string,
   others = 0,
@@ -44,7 +44,7 @@ export function locationRefusal(
   return hasRoom ? undefined : { reason: "out-of-range", what: "locations" };
 }
 
-/** Adds a location that has passed `locationRefusal`. */
+/** Adds a location that has passed `checkNewLocation`. */
 export function addLocation(transaction: Transaction, definition: LocationDefinition): Location {
   const location = createLocation(transaction, definition);
   recordChange(transaction, locationAdded, { location });

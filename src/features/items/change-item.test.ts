@@ -3,11 +3,11 @@ import { test } from "node:test";
 import {
   findItem,
   goods,
+  idempotencyKeyId,
   inSession,
   named,
   openShop,
   order,
-  underKey,
 } from "../../app/fixture.test-support.ts";
 import type { CommandOf } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
@@ -17,7 +17,7 @@ import type { RequestId } from "../../market/values/request-id.ts";
 
 type Change = Omit<CommandOf<"change-item">, "kind" | "id" | "item">;
 
-function change(id: RequestId, what: Change, name = "Lamp"): CommandOf<"change-item"> {
+function changeItemCommand(id: RequestId, what: Change, name = "Lamp"): CommandOf<"change-item"> {
   return { kind: "change-item", id, item: { kind: "name", name }, ...what };
 }
 
@@ -36,7 +36,7 @@ test("`change-item` changes only the fields that it names", () => {
   ];
   let expected: object = { ...before };
   for (const [i, [what, changed]] of cases.entries()) {
-    const reply = shop.runOne(change(inSession(i), what, "LAMP"));
+    const reply = shop.runOne(changeItemCommand(inSession(i), what, "LAMP"));
     expected = { ...expected, ...changed, changed: shop.market.position };
     assert.deepEqual(reply, { kind: "item-changed", position: shop.market.position, item: expected });
   }
@@ -48,16 +48,16 @@ test("`change-item` changes only the fields that it names", () => {
 
 test("removing more units than the shop supplied is allowed, and makes the item's `supplied` counter negative", () => {
   const shop = openShop();
-  shop.run([order(inSession(0), "sell", named("Lamp", 30)), change(inSession(1), { delta: -40 })]);
+  shop.run([order(inSession(0), "sell", named("Lamp", 30)), changeItemCommand(inSession(1), { delta: -40 })]);
   const item = findItem(shop.market, { kind: "name", name: "Lamp" });
   assert.deepEqual([item?.quantity, item?.volume, item?.supplied], [0, 30, -30]);
 });
 
-const dear: MarketDefinition = { ...goods, maxQuantity: 60 };
-const refusals: readonly (readonly [string, CommandOf<"change-item">, object])[] = [
+const marketWithLowMaximum: MarketDefinition = { ...goods, maxQuantity: 60 };
+const refusalCases: readonly (readonly [string, CommandOf<"change-item">, object])[] = [
   [
     "an unknown item name",
-    change(inSession(0), { delta: 1 }, "nix"),
+    changeItemCommand(inSession(0), { delta: 1 }, "nix"),
     { reason: "item-not-found", item: "nix" },
   ],
   [
@@ -67,18 +67,18 @@ const refusals: readonly (readonly [string, CommandOf<"change-item">, object])[]
   ],
   [
     "a stock below zero",
-    change(inSession(0), { delta: -11, priceMinor: 1 }),
+    changeItemCommand(inSession(0), { delta: -11, priceMinor: 1 }),
     { reason: "insufficient-stock", id: 1, name: "Lamp", requested: 11, available: 10 },
   ],
   [
     "a stock above the maximum",
-    change(inSession(0), { delta: 51, title: "many" }),
+    changeItemCommand(inSession(0), { delta: 51, title: "many" }),
     { reason: "max-quantity-exceeded", id: 1, name: "Lamp", requested: 51, available: 50 },
   ],
 ];
-for (const [what, command, refusal] of refusals) {
+for (const [what, command, refusal] of refusalCases) {
   test(`change-item is refused for ${what}, and changes nothing`, () => {
-    const shop = openShop(dear);
+    const shop = openShop(marketWithLowMaximum);
     assert.deepEqual(shop.runOne(command), { kind: "refused", position: 3, refusal });
     assert.deepEqual(shop.lastItems, []);
   });
@@ -86,10 +86,10 @@ for (const [what, command, refusal] of refusals) {
 
 test("repeating `change-item` with its idempotency key returns the original reply, and changes the stock only once", () => {
   const shop = openShop();
-  const first = shop.runOne(change(underKey(1), { delta: 5 }));
-  shop.runOne(change(inSession(0), { delta: 5 }));
-  const again = shop.runOne(change(underKey(1), { delta: 5 }));
+  const first = shop.runOne(changeItemCommand(idempotencyKeyId(1), { delta: 5 }));
+  shop.runOne(changeItemCommand(inSession(0), { delta: 5 }));
+  const again = shop.runOne(changeItemCommand(idempotencyKeyId(1), { delta: 5 }));
   assert.deepEqual(again.kind === "replayed" && again.answer.outcome, { kind: "reply", reply: first });
-  assert.equal(shop.runOne(change(underKey(1), { delta: 6 })).kind, "key-reused");
+  assert.equal(shop.runOne(changeItemCommand(idempotencyKeyId(1), { delta: 6 })).kind, "key-reused");
   assert.equal(findItem(shop.market, { kind: "name", name: "Lamp" })?.quantity, 20);
 });

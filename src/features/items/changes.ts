@@ -1,11 +1,11 @@
 /** The replies, refusals and change-feed records of the item commands. */
 
 import { constant, optional, signed, varint } from "../../lib/codec.ts";
-import type { ShownChange } from "../../market/changes/change.ts";
+import type { RenderedChange } from "../../market/changes/change.ts";
 import { change } from "../../market/changes/change.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
-import { laterRefusal, refusal, reply } from "../../market/state/reply.ts";
+import { extendedRefusal, refusal, reply } from "../../market/state/reply.ts";
 import { itemRefusalFields, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
@@ -13,7 +13,7 @@ import { existingItemId, itemName, text } from "../../market/values/field-codecs
 import { linkRefusals } from "./link-refusals.ts";
 import { stockChangeRefusals, stockChanges, stockMovements } from "./stock-changes.ts";
 
-const showItem = ({ item }: { readonly item: ItemRow }, renderer: Renderer): ShownChange => ({
+const showItem = ({ item }: { readonly item: ItemRow }, renderer: Renderer): RenderedChange => ({
   number: item.id,
   details: `"item":${renderer.item(item)}`,
 });
@@ -58,7 +58,7 @@ export const itemRestocked = change({
   show: ({ item }) => ({ number: item }),
 });
 
-export const addedReply = reply({
+export const itemAddedReply = reply({
   kind: "item-added",
   code: 2,
   fields: { item: itemsTable.row },
@@ -66,7 +66,7 @@ export const addedReply = reply({
   describe: ({ item }) => `item ${item.id}`,
 });
 
-export const changedReply = reply({
+export const itemChangedReply = reply({
   kind: "item-changed",
   code: 10,
   fields: { item: itemsTable.row },
@@ -84,7 +84,7 @@ export const additionRefusals = [
 export const editRefusals = [...additionRefusals, ...stockChangeRefusals] as const;
 
 /** The stock differs from what a stocktake or an import expected. */
-export const stockChanged = laterRefusal(
+export const stockChanged = extendedRefusal(
   refusal(
     "stock-changed",
     21,

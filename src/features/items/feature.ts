@@ -15,7 +15,7 @@ import type { ItemReference } from "../../market/items/item-reference.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
 import { isHidden, requiresShipping } from "../../market/items/item-table.ts";
-import { termsSince } from "../../market/items/item-terms.ts";
+import { minRulesForTerms } from "../../market/items/item-terms.ts";
 import { resolveItem } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { findLocation } from "../../market/stock/locations.ts";
@@ -24,25 +24,18 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import { smallWork } from "../../market/values/work.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import {
-  addedReply,
   additionRefusals,
-  changedReply,
   editRefusals,
   itemAdded,
+  itemAddedReply,
   itemChanged,
+  itemChangedReply,
   itemRestocked,
   stockChanged,
 } from "./changes.ts";
 import type { ItemEdit } from "./edit-fields.ts";
 import { editFields, linkFields } from "./edit-fields.ts";
-import {
-  addItem,
-  additionRefusal,
-  addRestockedItems,
-  applyEdit,
-  editRefusal,
-  restockItems,
-} from "./rules.ts";
+import { addItem, addRestockedItems, applyEdit, checkItemEdit, checkNewItem, restockItems } from "./rules.ts";
 import { skipItems } from "./skip-items.ts";
 
 const commandDefaults = { from: "client", loads: nothing, work: smallWork } as const;
@@ -53,7 +46,7 @@ const addCommand = command({
   code: 2,
   since({ item }) {
     const others = hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : journalSince;
-    return Math.max(others, termsSince(item));
+    return Math.max(others, minRulesForTerms(item));
   },
   body: { item: itemDefinition },
   work: ({ item }) => smallWork + 3 * (item.stocks?.length ?? 0),
@@ -61,11 +54,11 @@ const addCommand = command({
     writeSet.lists = true;
     writeSet.forecast.additions++;
   },
-  replies: [addedReply],
+  replies: [itemAddedReply],
   refusals: additionRefusals,
   changes: [itemAdded],
   decide: (transaction, { item }) =>
-    additionRefusal(transaction.market, item) ??
+    checkNewItem(transaction.market, item) ??
     ({ kind: "item-added", item: addItem(transaction, item) } as const),
   describe: ({ item }) => `add item ${item.name}`,
 });
@@ -114,7 +107,7 @@ function decideEdit(transaction: Transaction, request: EditRequest) {
     ...others,
     ...(location === defaultLocation ? { delta } : { stocks: [{ location, delta }] }),
   };
-  const refused = editRefusal(market, item, edit);
+  const refused = checkItemEdit(market, item, edit);
   if (refused !== undefined) return refused;
   beforeEdit?.();
   const isCount = count !== undefined && market.rules.version >= integritySince;
@@ -146,7 +139,7 @@ function describeEdit({
 
 const editCommandDefaults = {
   ...commandDefaults,
-  replies: [changedReply],
+  replies: [itemChangedReply],
   refusals: [...editRefusals, stockChanged],
   changes: [itemChanged],
 } as const;
@@ -158,7 +151,7 @@ const editCommand = command({
   since(request) {
     const { product, uses, location } = request;
     const others = product === undefined && (uses ?? location) === undefined ? journalSince : stockSince;
-    return Math.max(others, termsSince(request));
+    return Math.max(others, minRulesForTerms(request));
   },
   later: { code: 55, body: { ...linkFields, location: optional(4, locationName) } },
   body: {
@@ -184,7 +177,7 @@ const editCommand = command({
   describe: describeEdit,
 });
 
-const changeBody = {
+const changeItemBody = {
   item: itemReference(1, 128),
   priceMinor: optional(2, price),
   delta: optional(4, signed(8)),
@@ -193,24 +186,24 @@ const changeBody = {
   sku: optional(64, itemText("a sku")),
 };
 
-function asEdit({ title, topic, sku, ...others }: RecordOf<typeof changeBody>): EditRequest {
+function toEditRequest({ title, topic, sku, ...others }: RecordOf<typeof changeItemBody>): EditRequest {
   return { ...others, texts: { ...(title && { title }), ...(topic && { topic }), ...(sku && { sku }) } };
 }
 
 /** The older form of `edit-item`. It has fewer fields, but every rules version supports it. */
-const changeItem = command({
+const changeItemCommand = command({
   ...editCommandDefaults,
   kind: "change-item",
   code: 7,
   since: 1,
-  body: changeBody,
-  affects: (request, writeSet) => affectsEditedItem(asEdit(request), writeSet),
-  decide: (transaction, request) => decideEdit(transaction, asEdit(request)),
-  describe: (request) => describeEdit(asEdit(request)),
+  body: changeItemBody,
+  affects: (request, writeSet) => affectsEditedItem(toEditRequest(request), writeSet),
+  decide: (transaction, request) => decideEdit(transaction, toEditRequest(request)),
+  describe: (request) => describeEdit(toEditRequest(request)),
 });
 
 /** Returns three booleans: whether an export needs the `hidden` column, the shipping columns, and `covers bundles`. */
-const exportColumns = query({
+const exportColumnsQuery = query({
   kind: "export-columns",
   code: 140,
   fields: {},
@@ -225,8 +218,8 @@ const exportColumns = query({
 export const items = {
   name: "items",
   tables: [],
-  commands: [addCommand, editCommand, changeItem, skipItems],
-  queries: [exportColumns],
+  commands: [addCommand, editCommand, changeItemCommand, skipItems],
+  queries: [exportColumnsQuery],
   tick: {
     changes: [itemRestocked],
     affects: addRestockedItems,

@@ -5,7 +5,10 @@ import { command, noItems, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import type { ItemDefaults } from "../../market/definition/definition.ts";
-import { itemDefaultsFields as fields, saleUnits } from "../../market/definition/definition-codec.ts";
+import {
+  itemDefaultsFields as fields,
+  saleUnitsPerBuyerCodec,
+} from "../../market/definition/definition-codec.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import { reply } from "../../market/state/reply.ts";
 import { putRow } from "../../market/state/transaction.ts";
@@ -13,7 +16,7 @@ import { table } from "../../market/tables/table.ts";
 import { smallWork } from "../../market/values/work.ts";
 import { correctionsSince, integritySince } from "../../market/versions.ts";
 
-export const defaultsRow = record("the defaults for new items", fields);
+export const itemDefaultsRow = record("the defaults for new items", fields);
 
 /** The table has one row once the defaults were changed. Until then, the defaults in the market's definition apply. */
 const defaultsTable = table({
@@ -28,10 +31,10 @@ const defaultsTable = table({
   key: ["id"],
 });
 
-export const defaultsOf = (market: Market): ItemDefaults =>
+export const itemDefaultsOf = (market: Market): ItemDefaults =>
   rowsOf(market, defaultsTable).get(1) ?? market.definition?.itemDefaults ?? { requiresShipping: false };
 
-const setDefaults = command({
+const setDefaultsCommand = command({
   kind: "set-item-defaults",
   code: 212,
   since: ({ keepsShipping, coversBundles, saleUnitsPerBuyer }) =>
@@ -40,7 +43,7 @@ const setDefaults = command({
   body: {
     requiresShipping: fields.requiresShipping,
     coversBundles: optional(2, boolean),
-    saleUnitsPerBuyer: optional(4, nullable(saleUnits)),
+    saleUnitsPerBuyer: optional(4, nullable(saleUnitsPerBuyerCodec)),
     /**
      * Set if the request omitted `requiresShipping`, whose old value then stays. The encoding cannot leave that field
      * out.
@@ -54,7 +57,7 @@ const setDefaults = command({
   refusals: [],
   changes: [],
   decide(transaction, change) {
-    const before = defaultsOf(transaction.market);
+    const before = itemDefaultsOf(transaction.market);
     const { coversBundles, saleUnitsPerBuyer } = { ...before, ...change };
     const defaults: ItemDefaults = {
       requiresShipping: (change.keepsShipping ? before : change).requiresShipping,
@@ -78,13 +81,13 @@ const defaultsQuery = query({
   kind: "item-defaults",
   code: 210,
   fields: {},
-  row: defaultsRow,
-  run: (market) => [defaultsOf(market)],
+  row: itemDefaultsRow,
+  run: (market) => [itemDefaultsOf(market)],
 });
 
 export const itemDefaults = {
   name: "item-defaults",
   tables: [defaultsTable],
-  commands: [setDefaults],
+  commands: [setDefaultsCommand],
   queries: [defaultsQuery],
 } as const satisfies Feature;

@@ -18,11 +18,11 @@ import { noStoredRows } from "../../market/state/stored-rows.ts";
 
 const lamp = { kind: "name", name: "Lamp" } as const;
 
-function edit(sequence: number, change: Partial<CommandOf<"edit-item">>): Command {
+function editLampCommand(sequence: number, change: Partial<CommandOf<"edit-item">>): Command {
   return { kind: "edit-item", id: inSession(sequence), item: lamp, ...change };
 }
 
-const purchase = (sequence: number, quantity: number, customer?: string): CommandOf<"place"> => ({
+const buyLampCommand = (sequence: number, quantity: number, customer?: string): CommandOf<"place"> => ({
   ...order(inSession(sequence), "buy", named("Lamp", quantity)),
   ...(customer !== undefined && { customer }),
 });
@@ -32,38 +32,40 @@ const stockOf = (shop: Shop): number | undefined => findItem(shop.market, lamp)?
 
 test("a retired item cannot be ordered and is left out of item lists, until it is no longer retired", () => {
   const shop = openShop();
-  shop.runOne(edit(0, { terms: { retired: true } }));
-  assert.equal(reasonOf(shop.runOne(purchase(1, 1))), "item-retired");
+  shop.runOne(editLampCommand(0, { terms: { retired: true } }));
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(1, 1))), "item-retired");
   const listed = (): readonly string[] => listItems(shop.market, { limit: 9 }).map(({ name }) => name);
   assert.deepEqual(listed(), ["Rope", "Äpfel"]);
   assert.deepEqual(listItems(shop.market, { limit: 9, q: "lamp" }), []);
   assert.equal(findItem(shop.market, lamp)?.terms?.retired, true);
-  shop.runOne(edit(2, { terms: { retired: null } }));
-  assert.equal(reasonOf(shop.runOne(purchase(3, 1))), "placed");
+  shop.runOne(editLampCommand(2, { terms: { retired: null } }));
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(3, 1))), "placed");
   assert.equal(listed().length, 3);
 });
 
 test("`maxPerCustomer` counts a customer's orders since the limit was set, except cancelled ones", () => {
   const shop = openShop();
-  shop.runOne(purchase(0, 1, "Ann"));
-  shop.runOne(edit(1, { terms: { maxPerCustomer: 3 } }));
-  assert.equal(reasonOf(shop.runOne(purchase(2, 1))), "customer-required");
-  assert.equal(reasonOf(shop.runOne(purchase(3, 2, "Ann"))), "placed");
-  const refused = shop.runOne(purchase(4, 2, "Ann"));
+  shop.runOne(buyLampCommand(0, 1, "Ann"));
+  shop.runOne(editLampCommand(1, { terms: { maxPerCustomer: 3 } }));
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(2, 1))), "customer-required");
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(3, 2, "Ann"))), "placed");
+  const refused = shop.runOne(buyLampCommand(4, 2, "Ann"));
   assert.ok(refused.kind === "refused" && refused.refusal.reason === "customer-limit");
   assert.equal(refused.refusal.available, 1);
-  assert.equal(reasonOf(shop.runOne(purchase(5, 3, "Bob"))), "placed");
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(5, 3, "Bob"))), "placed");
   for (const number of [0, 1])
     shop.runOne({ kind: "cancel", id: inSession(6 + number), order: number as never });
-  assert.equal(reasonOf(shop.runOne(purchase(8, 4, "Ann"))), "customer-limit");
-  assert.equal(reasonOf(shop.runOne(purchase(9, 3, "Ann"))), "placed");
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(8, 4, "Ann"))), "customer-limit");
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(9, 3, "Ann"))), "placed");
 });
 
 test("the time that sale dates are checked against does not go back when the leader's clock steps back slightly", () => {
   const shop = openShop();
-  shop.runOne(edit(0, { terms: { availableFrom: at + 1_000, availableUntil: at + 2_000, maxPerOrder: 4 } }));
+  shop.runOne(
+    editLampCommand(0, { terms: { availableFrom: at + 1_000, availableUntil: at + 2_000, maxPerOrder: 4 } }),
+  );
   const buy = (sequence: number, time: number, quantity = 1): string => {
-    const commands = [purchase(sequence, quantity)];
+    const commands = [buyLampCommand(sequence, quantity)];
     const [reply] = apply(shop.market, { at: time, commands }, noStoredRows).replies;
     assert.ok(reply !== undefined);
     return reasonOf(reply);
@@ -79,11 +81,11 @@ test("the time that sale dates are checked against does not go back when the lea
 test("from rules version 5, the market's time goes back when a clock that was 30 seconds or more ahead is corrected", () => {
   const [day, year] = [86_400_000, 365 * 86_400_000];
   const shop = openShop(goods, 4);
-  shop.runOne(edit(0, { terms: { availableUntil: at + day } }));
+  shop.runOne(editLampCommand(0, { terms: { availableUntil: at + day } }));
   apply(shop.market, { at: at + year, commands: [tick] }, noStoredRows);
-  assert.equal(reasonOf(shop.runOne(purchase(1, 1))), "not-on-sale");
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(1, 1))), "not-on-sale");
   shop.runOne({ kind: "adopt-rules", version: 5 });
-  assert.equal(reasonOf(shop.runOne(purchase(2, 1))), "placed");
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(2, 1))), "placed");
   for (const [aheadMs, time] of [
     [year, at],
     [30_000, at],
@@ -99,22 +101,31 @@ test("a stocktake sets the units on hand, including held ones, and is refused if
   const shop = openShop();
   const hold = { hold: [1, 2, 3, 4], ticks: 9, ticksMax: 9, unitsMax: 9 } as const;
   shop.runOne({ kind: "hold", id: inSession(0), shape: "single", lines: [named("Lamp", 4)], ...hold });
-  assert.equal(reasonOf(shop.runOne(edit(1, { count: { onHand: 9, expected: 6 } }))), "stock-changed");
-  assert.equal(reasonOf(shop.runOne(edit(2, { count: { onHand: 3, expected: 10 } }))), "insufficient-stock");
-  assert.equal(reasonOf(shop.runOne(edit(3, { count: { onHand: 9, expected: 10 } }))), "item-changed");
+  assert.equal(
+    reasonOf(shop.runOne(editLampCommand(1, { count: { onHand: 9, expected: 6 } }))),
+    "stock-changed",
+  );
+  assert.equal(
+    reasonOf(shop.runOne(editLampCommand(2, { count: { onHand: 3, expected: 10 } }))),
+    "insufficient-stock",
+  );
+  assert.equal(
+    reasonOf(shop.runOne(editLampCommand(3, { count: { onHand: 9, expected: 10 } }))),
+    "item-changed",
+  );
   assert.equal(stockOf(shop), 5);
 });
 
 test("a renamed item is found only by its new name, and another item can take its old name", () => {
   const shop = openShop();
-  assert.equal(reasonOf(shop.runOne(edit(0, { texts: { name: "rope" } }))), "name-taken");
-  shop.runOne(edit(1, { texts: { name: "LAMP" } }));
+  assert.equal(reasonOf(shop.runOne(editLampCommand(0, { texts: { name: "rope" } }))), "name-taken");
+  shop.runOne(editLampCommand(1, { texts: { name: "LAMP" } }));
   assert.equal(findItem(shop.market, lamp)?.name, "LAMP");
-  shop.runOne(edit(2, { texts: { name: "Light" } }));
+  shop.runOne(editLampCommand(2, { texts: { name: "Light" } }));
   assert.equal(findItem(shop.market, lamp), undefined);
   const rope = { item: { kind: "name", name: "Rope" } } as const;
-  shop.runOne(edit(3, { ...rope, texts: { name: "Lamp" } }));
+  shop.runOne(editLampCommand(3, { ...rope, texts: { name: "Lamp" } }));
   assert.equal(findItem(shop.market, lamp)?.id, 2);
   assert.equal(findItem(shop.market, { kind: "name", name: "light" })?.id, 1);
-  assert.equal(reasonOf(shop.runOne(purchase(4, 11))), "placed");
+  assert.equal(reasonOf(shop.runOne(buyLampCommand(4, 11))), "placed");
 });

@@ -25,7 +25,7 @@ type Refusal = OneOf<typeof linkRefusals>;
  * Refuses if the product has no room for another variant. `item` is undefined for a new item. `others` is the number of
  * items that will join the product first.
  */
-export function productRefusal(
+export function checkRoomInProduct(
   market: Market,
   item: Item | undefined,
   { name }: ProductRequest,
@@ -42,7 +42,11 @@ export function productRefusal(
  * Checks the components of a bundle: each must exist, appear once, and not be a bundle itself. `item` is undefined for
  * a new item.
  */
-export function usesRefusal(market: Market, item: Item | undefined, uses: UsesRequest): Refusal | undefined {
+export function checkComponents(
+  market: Market,
+  item: Item | undefined,
+  uses: UsesRequest,
+): Refusal | undefined {
   if (item !== undefined && uses.length > 0 && market.users.has(item.id))
     return { reason: "uses-nested", name: item.name };
   const used = new Set<Item>();

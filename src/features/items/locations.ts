@@ -28,8 +28,8 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import { orderWork, smallWork } from "../../market/values/work.ts";
 import { stockSince } from "../../market/versions.ts";
 import { stockWork } from "../orders/order-request.ts";
-import { addLocation, locationAdded, locationRefusal, locationRefusals } from "./add-location.ts";
-import { changeStocks, stockChangeRefusal, stockChangeRefusals } from "./stock-changes.ts";
+import { addLocation, checkNewLocation, locationAdded, locationRefusals } from "./add-location.ts";
+import { changeStocks, checkStockChanges, stockChangeRefusals } from "./stock-changes.ts";
 
 const { linesPerOrder, stockMax } = requestLimits;
 
@@ -56,14 +56,14 @@ const addCommand = command({
   changes: [locationAdded],
   decide(transaction, request) {
     return (
-      locationRefusal(transaction.market, request.name) ??
+      checkNewLocation(transaction.market, request.name) ??
       ({ kind: "location", location: addLocation(transaction, request) } as const)
     );
   },
   describe: ({ name }) => `add location ${name}`,
 });
 
-const units = integer(1, stockMax, "a number of units");
+const unitCount = integer(1, stockMax, "a number of units");
 
 const transferRow = record("a transfer", {
   from: locationRow,
@@ -90,7 +90,7 @@ const unitsTransferred = change({
 });
 
 /** Moves free units from one location to another, for all lines or for none. */
-const transfer = command({
+const transferCommand = command({
   ...commandDefaults,
   kind: "transfer",
   code: 52,
@@ -98,7 +98,7 @@ const transfer = command({
     from: locationName,
     to: locationName,
     lines: list(
-      record("a line", { item: itemReference(1, 2), quantity: units }),
+      record("a line", { item: itemReference(1, 2), quantity: unitCount }),
       1,
       linesPerOrder,
       "a number of lines",
@@ -142,7 +142,7 @@ const transfer = command({
       { location: to.name, delta },
     ];
     for (const [item, quantity] of sums) {
-      const refused = stockChangeRefusal(market, item, changesOf(quantity));
+      const refused = checkStockChanges(market, item, changesOf(quantity));
       if (refused !== undefined) return refused;
     }
     for (const [item, quantity] of sums) changeStocks(transaction, item, changesOf(quantity));
@@ -157,6 +157,6 @@ const transfer = command({
 export const locations = {
   name: "locations",
   tables: [locationsTable],
-  commands: [addCommand, transfer],
+  commands: [addCommand, transferCommand],
   queries: [query({ kind: "locations", code: 53, fields: {}, row: locationRow, run: allLocations })],
 } as const satisfies Feature;

@@ -14,11 +14,11 @@ import { query } from "../../market/core/query.ts";
 import { productName } from "../../market/items/item-links.ts";
 import { isHidden, variantsOf } from "../../market/items/item-table.ts";
 import {
-  changedTerms,
+  applyTermsChange,
+  minRulesForTerms,
   storedTerms,
   type TermsChange,
   termsChange,
-  termsSince,
 } from "../../market/items/item-terms.ts";
 import type { Market } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
@@ -79,7 +79,7 @@ export function changeProduct(
   const name = newName ?? formerName;
   for (const variant of variantsOf(market, given)) {
     const { terms: before, ...link } = variant.links?.product ?? { name, options: [] };
-    const terms = changedTerms(before, changed, market.position);
+    const terms = applyTermsChange(before, changed, market.position);
     changeLinks(market, variant, { product: { ...link, name, ...(terms && { terms }) } });
     recordItemChange(transaction, variant);
   }
@@ -95,7 +95,7 @@ const editCommand = command({
   kind: "edit-product",
   code: 50,
   since: ({ name, terms }) =>
-    Math.max(name === undefined ? stockSince : integritySince, termsSince({ terms })),
+    Math.max(name === undefined ? stockSince : integritySince, minRulesForTerms({ terms })),
   later: { code: 130, body: { name: optional(1, productName) } },
   from: "client",
   body: { product: productName, terms: termsChange },

@@ -5,17 +5,17 @@ import type { ItemDefinition, RestockRule } from "../../market/definition/defini
 import type { ProductRequest } from "../../market/items/item-links.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { isRetired, setName, setSku, setTexts } from "../../market/items/item-table.ts";
-import { changedTerms } from "../../market/items/item-terms.ts";
+import { applyTermsChange } from "../../market/items/item-terms.ts";
 import type { Item, Market } from "../../market/state/market.ts";
-import { shownItem } from "../../market/state/market.ts";
+import { itemRowForApi } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { recordChange, recordItemChange } from "../../market/state/transaction.ts";
 import { createItem, maxStock, moveUnits } from "../../market/stock/ledger.ts";
-import { changeLinks, joinProduct, setUses } from "../../market/stock/link-items.ts";
+import { changeLinks, joinProduct, setComponents } from "../../market/stock/link-items.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
-import { forgetEndedProduct } from "../customers/purchases.ts";
+import { deleteCountsOfEmptyProduct } from "../customers/purchases.ts";
 import {
   type additionRefusals,
   type editRefusals,
@@ -24,12 +24,12 @@ import {
   itemRestocked,
 } from "./changes.ts";
 import type { ItemEdit } from "./edit-fields.ts";
-import { defaultsOf } from "./item-defaults.ts";
-import { productRefusal, usesRefusal } from "./link-refusals.ts";
-import { changeStocks, type FindLocation, stockChangeRefusal } from "./stock-changes.ts";
+import { itemDefaultsOf } from "./item-defaults.ts";
+import { checkComponents, checkRoomInProduct } from "./link-refusals.ts";
+import { changeStocks, checkStockChanges, type FindLocation } from "./stock-changes.ts";
 
 /** Returns a refusal if the item cannot be added. `others` counts the items that will be added before it. */
-export function additionRefusal(
+export function checkNewItem(
   market: Market,
   definition: ItemDefinition,
   others = 0,
@@ -45,39 +45,41 @@ export function additionRefusal(
   if (stocks.reduce((sum, stock) => sum + stock.quantity, quantity) > maxStock(market))
     return { reason: "out-of-range", what: "quantity" };
   return (
-    (product && productRefusal(market, undefined, product)) ?? (uses && usesRefusal(market, undefined, uses))
+    (product && checkRoomInProduct(market, undefined, product)) ??
+    (uses && checkComponents(market, undefined, uses))
   );
 }
 
-/** Adds an item that has passed `additionRefusal`. */
+/** Adds an item that has passed `checkNewItem`. */
 export function addItem(transaction: Transaction, definition: ItemDefinition): ItemRow {
-  const { requiresShipping, coversBundles = false } = defaultsOf(transaction.market);
+  const { requiresShipping, coversBundles = false } = itemDefaultsOf(transaction.market);
   const defaults = (requiresShipping || coversBundles) && {
     terms: { requiresShipping, coversBundles, ...definition.terms },
   };
-  const item = shownItem(transaction.market, createItem(transaction, { ...definition, ...defaults }));
+  const item = itemRowForApi(transaction.market, createItem(transaction, { ...definition, ...defaults }));
   recordChange(transaction, itemAdded, { item });
   return item;
 }
 
 /** Returns a refusal if the edit cannot be applied to the item. */
-export function editRefusal(
+export function checkItemEdit(
   market: Market,
   item: Item,
   { delta = 0, stocks = [], texts: { name, sku } = {}, product, uses }: ItemEdit,
   find?: FindLocation,
 ): OneOf<typeof editRefusals> | undefined {
-  const refusal = stockChangeRefusal(market, item, [{ location: defaultLocation, delta }, ...stocks], find);
+  const refusal = checkStockChanges(market, item, [{ location: defaultLocation, delta }, ...stocks], find);
   if (refusal !== undefined) return refusal;
   if (name !== undefined && (market.itemsByName.get(name) ?? item) !== item)
     return { reason: "name-taken", name };
   if (sku !== undefined && (market.itemsBySku.get(sku) ?? item) !== item) return { reason: "sku-taken", sku };
   return (
-    (product ? productRefusal(market, item, product) : undefined) ?? (uses && usesRefusal(market, item, uses))
+    (product ? checkRoomInProduct(market, item, product) : undefined) ??
+    (uses && checkComponents(market, item, uses))
   );
 }
 
-/** Applies an edit that has passed `editRefusal`. */
+/** Applies an edit that has passed `checkItemEdit`. */
 export function applyEdit(
   transaction: Transaction,
   item: Item,
@@ -89,24 +91,24 @@ export function applyEdit(
   moveUnits(transaction, item, "supply", "free", delta);
   const elsewhere = stocks && { stocks: changeStocks(transaction, item, stocks) };
   // Set the components before renaming the item, because they were validated against the names before this edit.
-  if (uses !== undefined) setUses(market, item, uses);
-  if (product !== undefined) changeProduct(transaction, item, product);
+  if (uses !== undefined) setComponents(market, item, uses);
+  if (product !== undefined) setItemProduct(transaction, item, product);
   if (priceMinor !== undefined) item.priceMinor = priceMinor;
   if (name !== undefined) setName(market, item, name);
   setTexts(market, item, { title, topic });
   if (sku !== undefined) setSku(market, item, sku);
-  if (terms !== undefined) item.terms = changedTerms(item.terms, terms, market.position);
+  if (terms !== undefined) item.terms = applyTermsChange(item.terms, terms, market.position);
   recordItemChange(transaction, item);
-  const row = shownItem(market, item);
+  const row = itemRowForApi(market, item);
   recordChange(transaction, itemChanged, { item: row, delta, ...elsewhere, ...(isCount && { isCount }) });
   return row;
 }
 
-function changeProduct(transaction: Transaction, item: Item, product: ProductRequest | null): void {
+function setItemProduct(transaction: Transaction, item: Item, product: ProductRequest | null): void {
   const before = item.links?.product;
   if (product === null) changeLinks(transaction.market, item, { product: undefined });
   else joinProduct(transaction.market, item, product);
-  if (before !== undefined) forgetEndedProduct(transaction, before.name);
+  if (before !== undefined) deleteCountsOfEmptyProduct(transaction, before.name);
 }
 
 /** The market's restock rule, if it applies at this tick. */
@@ -124,7 +126,7 @@ function unitsToRestock(rule: RestockRule, item: Market["items"][number]): numbe
 }
 
 /** If a tick may restock more items than this, the write set invalidates all cached items instead of listing them. */
-const namedRestocksMax = 1_000;
+const listedRestocksMax = 1_000;
 
 /**
  * Adds to the write set the items that a tick may restock: those that are low now, and those that pending entries may
@@ -136,7 +138,7 @@ export function addRestockedItems(writeSet: WriteSet): void {
   writeSet.addUnappliedItems();
   if (writeSet.all) return;
   const low = writeSet.market.items.filter((item) => unitsToRestock(rule, item) > 0);
-  if (writeSet.items.size + low.length > namedRestocksMax) writeSet.all = true;
+  if (writeSet.items.size + low.length > listedRestocksMax) writeSet.all = true;
   else for (const { id } of low) writeSet.items.add(id);
 }
 

@@ -12,7 +12,7 @@ import {
 import type { Item, Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
-import { maxStock, moveUnits, stockRefusal } from "../../market/stock/ledger.ts";
+import { checkDefaultStockChange, maxStock, moveUnits } from "../../market/stock/ledger.ts";
 import { findLocation, type Location, movementAt } from "../../market/stock/locations.ts";
 import { noOwnStock, outOfRange, stockRefusals, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
@@ -31,7 +31,7 @@ export const stockChangeRefusals = [...stockRefusals, outOfRange, unknownLocatio
 export type FindLocation = (name: string) => Omit<Location, "id"> | undefined;
 
 /** Returns a refusal unless all stock changes can be made. Each location may occur once. */
-export function stockChangeRefusal(
+export function checkStockChanges(
   market: Market,
   item: Item,
   changes: StockChanges,
@@ -60,7 +60,7 @@ export function stockChangeRefusal(
     else if (delta > 0 && available + delta > maxStock(market))
       return { reason: "out-of-range", what: "quantity" };
   }
-  const tooMany = selling > 0 ? stockRefusal(market, item, selling) : undefined;
+  const tooMany = selling > 0 ? checkDefaultStockChange(market, item, selling) : undefined;
   return (
     tooMany ??
     (Number.isSafeInteger(item.supplied + selling) ? undefined : { reason: "out-of-range", what: "supply" })

@@ -5,16 +5,16 @@
  */
 import type { ItemId } from "../../lib/units.ts";
 import { coversBundles } from "../../market/items/bundle-terms.ts";
-import { defaultLocation, stockAt, stocksOf } from "../../market/items/item-stock.ts";
+import { defaultLocation, stockAt, stockByLocation } from "../../market/items/item-stock.ts";
 import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { findLocation, locationsTable } from "../../market/stock/locations.ts";
 import { type OrderLine, partsOf, type Source } from "../../market/tables/order-line.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
+import type { Basket } from "./check-terms-of-sale.ts";
 import type { Sourcing } from "./order-request.ts";
 import type { allocationRefusals } from "./replies.ts";
-import type { Basket } from "./terms-refusal.ts";
 
 type Refusal = OneOf<typeof allocationRefusals>;
 
@@ -40,7 +40,7 @@ function freeUnitsAt(demand: Demand, location: string): number {
   const { item, free } = demand;
   if (!free.has(location) && !demand.isComplete) {
     demand.isComplete = free.size > 2;
-    for (const place of demand.isComplete ? stocksOf(item) : [stockAt(item, location)])
+    for (const place of demand.isComplete ? stockByLocation(item) : [stockAt(item, location)])
       if (!free.has(place.location)) free.set(place.location, place.quantity);
   }
   return free.get(location) ?? 0;
@@ -51,7 +51,7 @@ function freeUnitsAt(demand: Demand, location: string): number {
  * request, and otherwise takes from one location after another. Units that the same command gives back
  * (`basket.dropped`) count as free.
  */
-export function allocate(
+export function allocateUnits(
   market: Market,
   lines: readonly OrderLine[],
   { from, isWhole }: Sourcing = { isWhole: false },
@@ -73,10 +73,10 @@ export function allocate(
   );
   if (whole === undefined) {
     const counted = isWhole ? [bestStockedLocation(all, locations)] : locations;
-    const short = all.find((demand) => demand.units > freeIn(demand, counted));
+    const short = all.find((demand) => demand.units > totalFreeUnitsAt(demand, counted));
     if (short !== undefined)
       return {
-        ...shortage(short, counted, lines, basket),
+        ...shortageRefusal(short, counted, lines, basket),
         ...((from !== undefined || isWhole) && { locations: counted }),
         ...(isWhole && { isWhole }),
       };
@@ -90,7 +90,7 @@ export function allocate(
     const { uses, hasNoStock } = itemWithId(market, line.id).links ?? {};
     const own = hasNoStock ? { from: [] } : take(line.id, line.quantity);
     const used = uses?.map((use) => ({
-      ...lineUseOf(market, use),
+      ...componentOfLine(market, use),
       ...take(use.id, use.units * line.quantity),
     }));
     return { ...line, ...own, ...(used && { uses: used }) };
@@ -99,7 +99,7 @@ export function allocate(
 }
 
 /** Returns what an order line stores about one component of a bundle, without its locations. */
-export function lineUseOf(
+export function componentOfLine(
   market: Market,
   { id, units }: { readonly id: ItemId; readonly units: number },
 ): NonNullable<OrderLine["uses"]>[number] {
@@ -113,7 +113,7 @@ export function lineUseOf(
   };
 }
 
-/** Converts a choice of locations that `allocate` has accepted to its stored form. */
+/** Converts a choice of locations that `allocateUnits` has accepted to its stored form. */
 export function canonicalSourcing(market: Market, { from, isWhole }: Sourcing): Sourcing {
   return from === undefined
     ? { isWhole }
@@ -147,7 +147,7 @@ function sumDemands(market: Market, lines: readonly OrderLine[]): ReadonlyMap<It
   return demands;
 }
 
-const freeIn = (demand: Demand, locations: readonly string[]): number =>
+const totalFreeUnitsAt = (demand: Demand, locations: readonly string[]): number =>
   locations.reduce((sum, location) => sum + freeUnitsAt(demand, location), 0);
 
 /** Returns the location that lacks the fewest units. Ties go to the earlier location. */
@@ -162,7 +162,7 @@ function bestStockedLocation(demands: readonly Demand[], locations: readonly str
  * Builds the `insufficient-stock` refusal for the given locations. Units that a changed hold keeps are reported as
  * requested and available, not as held by others.
  */
-function shortage(
+function shortageRefusal(
   demand: Demand,
   locations: readonly string[],
   lines: readonly OrderLine[],
@@ -171,7 +171,7 @@ function shortage(
   const { item, line, units } = demand;
   const { id, name } = item;
   let held = 0;
-  for (const place of stocksOf(item)) if (locations.includes(place.location)) held += place.held;
+  for (const place of stockByLocation(item)) if (locations.includes(place.location)) held += place.held;
   for (const part of partsOf(basket.returned ? [] : [...basket.kept, ...basket.dropped]))
     if (part.id === id && locations.includes(part.location ?? defaultLocation)) held -= part.quantity;
   const kept = partsOf(basket.kept).reduce((sum, part) => (part.id === id ? sum + part.quantity : sum), 0);
@@ -183,7 +183,7 @@ function shortage(
       id,
       name,
       requested: kept + units,
-      available: kept + freeIn(demand, locations),
+      available: kept + totalFreeUnitsAt(demand, locations),
     } as const),
     ...(held > 0 && { held }),
     ...(asked.id !== id && { usedBy: asked.name }),

@@ -11,14 +11,14 @@ import { currentMetadata, metadataOwner } from "../../market/changes/shown-order
 import { command, noItems } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { refusal } from "../../market/state/reply.ts";
-import { orderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
+import { loadOrderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
 import { eventsOfKind, type OrderEvent, refundTarget } from "../../market/tables/order-events.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { lineIndex, orderFields } from "../../market/values/field-codecs.ts";
 import { mergeMetadata, metadataChange, metadataProblem } from "../../market/values/metadata.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { correctionsSince, integritySince } from "../../market/versions.ts";
-import { orderStateReply, refundTooLarge, reversalRefusals, stateReply } from "./replies.ts";
+import { missingOrCancelledRefusals, orderStateReply, refundTooLarge, toOrderStateReply } from "./replies.ts";
 
 /**
  * Maximum number of events of one kind, such as refunds, per order. A limit is needed because a reply lists all events
@@ -29,7 +29,7 @@ export const eventsOfKindMax = 100;
 export const tooManyEvents = refusal("too-many-changes", 202, {});
 export const metadataTooLarge = refusal("metadata-too-large", 220, {});
 
-export const eventLimitRefusal = (state: OrderState, kind: OrderEvent["kind"]) =>
+export const checkEventLimit = (state: OrderState, kind: OrderEvent["kind"]) =>
   eventsOfKind(state, kind).length < eventsOfKindMax ? undefined : ({ reason: "too-many-changes" } as const);
 
 /** Returns the fields that link an event to this customer, so that erasing the customer erases the event's texts. */
@@ -38,7 +38,7 @@ export const erasureFieldsFor = ({ market }: Transaction, customer: string | und
   ...(customer !== undefined && { customer }),
 });
 
-export const eventCommand = {
+export const eventCommandDefaults = {
   since: integritySince,
   from: "client",
   loads: ({ order }: { readonly order: OrderNumber }) => ({ orders: [order] }),
@@ -46,11 +46,11 @@ export const eventCommand = {
   replies: [orderStateReply],
 } as const;
 
-const afterCancellation = ({ cancellation }: OrderState) =>
+const afterCancellationField = ({ cancellation }: OrderState) =>
   cancellation && ({ afterCancellation: true } as const);
 
-const refund = command({
-  ...eventCommand,
+const refundCommand = command({
+  ...eventCommandDefaults,
   kind: "refund",
   code: 200,
   since: ({ of, line }) => ((of ?? line) === undefined ? integritySince : correctionsSince),
@@ -62,14 +62,14 @@ const refund = command({
   },
   affects: noItems,
   refusals: [
-    ...reversalRefusals,
+    ...missingOrCancelledRefusals,
     refundTooLarge,
     tooManyEvents,
     refusal("line-not-found", 245, { line: lineIndex }),
   ],
   changes: [orderRefunded],
   decide(transaction, { order, refundMinor, reference, of, line }) {
-    const state = orderState(transaction, order);
+    const state = loadOrderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
     const available = state.order.side === "buy" ? refundableAmount(state) : 0;
     // A cancellation refunds everything, so a cancelled order can be refunded again only after a refund was reversed.
@@ -85,13 +85,13 @@ const refund = command({
       ...texts,
       ...(of && { of }),
       ...(line !== undefined && { line }),
-      ...afterCancellation(state),
+      ...afterCancellationField(state),
     };
     const event = { kind: "order-refunded", order, refundMinor, ...details } as const;
     const isRest = available > 0 && refundMinor === available;
     return (
-      (isRest ? undefined : eventLimitRefusal(state, event.kind)) ??
-      stateReply(recordEvent(transaction, state, event))
+      (isRest ? undefined : checkEventLimit(state, event.kind)) ??
+      toOrderStateReply(recordEvent(transaction, state, event))
     );
   },
   describe: ({ order, refundMinor }) => `refund ${refundMinor} of order ${order}`,
@@ -100,14 +100,14 @@ const refund = command({
 const refundIdFields = { refundId: varint() };
 
 const reverseRefund = command({
-  ...eventCommand,
+  ...eventCommandDefaults,
   kind: "reverse-refund",
   code: 242,
   since: correctionsSince,
   body: { order: varint<OrderNumber>(), ...refundIdFields },
   affects: noItems,
   refusals: [
-    reversalRefusals[0],
+    missingOrCancelledRefusals[0],
     refusal("refund-not-found", 242, refundIdFields),
     refusal("already-reversed", 243, refundIdFields),
     refusal("refund-exchanged", 244, { order: varint<OrderNumber>() }),
@@ -115,7 +115,7 @@ const reverseRefund = command({
   ],
   changes: [refundReversed],
   decide(transaction, { order, refundId }) {
-    const state = orderState(transaction, order);
+    const state = loadOrderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
     const last = refundSteps(state).findLast((step) => step.refundId === refundId);
     if (last === undefined || state.order.side !== "buy")
@@ -128,29 +128,29 @@ const reverseRefund = command({
       order,
       refundId,
       refundMinor,
-      ...afterCancellation(state),
+      ...afterCancellationField(state),
     } as const;
-    return eventLimitRefusal(state, event.kind) ?? stateReply(recordEvent(transaction, state, event));
+    return checkEventLimit(state, event.kind) ?? toOrderStateReply(recordEvent(transaction, state, event));
   },
   describe: ({ order, refundId }) => `reverse refund ${refundId} of order ${order}`,
 });
 
 const annotateCommand = command({
-  ...eventCommand,
+  ...eventCommandDefaults,
   kind: "annotate-order",
   code: 220,
   body: { order: varint<OrderNumber>(), metadata: metadataChange },
   affects: noItems,
-  refusals: [reversalRefusals[0], metadataTooLarge, tooManyEvents],
+  refusals: [missingOrCancelledRefusals[0], metadataTooLarge, tooManyEvents],
   changes: [orderChanged],
   decide(transaction, { order, metadata: change }) {
-    const state = orderState(transaction, order);
+    const state = loadOrderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
     const metadata = mergeMetadata(currentMetadata(state), change);
     if (metadata && metadataProblem(metadata)) return { reason: "metadata-too-large" } as const;
     const texts = { ...erasureFieldsFor(transaction, metadataOwner(state)), ...(metadata && { metadata }) };
     const event = { kind: "order-changed", order, texts } as const;
-    return eventLimitRefusal(state, event.kind) ?? stateReply(recordEvent(transaction, state, event));
+    return checkEventLimit(state, event.kind) ?? toOrderStateReply(recordEvent(transaction, state, event));
   },
   describe: ({ order }) => `change the metadata of order ${order}`,
 });
@@ -158,6 +158,6 @@ const annotateCommand = command({
 export const amendments = {
   name: "amendments",
   tables: [],
-  commands: [refund, annotateCommand, reverseRefund],
+  commands: [refundCommand, annotateCommand, reverseRefund],
   queries: [],
 } as const satisfies Feature;

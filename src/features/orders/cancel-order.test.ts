@@ -4,18 +4,18 @@ import {
   at,
   findItem,
   goods,
+  idempotencyKeyId,
   inSession,
   named,
   openShop,
   order,
   type Shop,
-  underKey,
 } from "../../app/fixture.test-support.ts";
 import type { CommandOf } from "../../app/schema.ts";
 import { orderNumber } from "../../lib/units.ts";
 import type { RequestId } from "../../market/values/request-id.ts";
 
-function cancellation(id: RequestId, number = 0): CommandOf<"cancel"> {
+function cancelCommand(id: RequestId, number = 0): CommandOf<"cancel"> {
   return { kind: "cancel", id, order: orderNumber(number) };
 }
 
@@ -37,7 +37,7 @@ test("cancelling a purchase returns the units of all its lines to stock, and doe
       [45, 5, 50],
     ],
   );
-  const reply = shop.runOne(cancellation(inSession(1)));
+  const reply = shop.runOne(cancelCommand(inSession(1)));
   assert.ok(placed.kind === "placed");
   assert.deepEqual(reply, { kind: "cancelled", position: 4, order: placed.order, at });
   assert.deepEqual(
@@ -54,7 +54,7 @@ test("cancelling a purchase returns the units of all its lines to stock, and doe
 test("a cancelled sell order removes its units from the stock again", () => {
   const shop = openShop();
   shop.runOne(order(inSession(0), "sell", named("Lamp", 4)));
-  assert.equal(shop.runOne(cancellation(inSession(1))).kind, "cancelled");
+  assert.equal(shop.runOne(cancelCommand(inSession(1))).kind, "cancelled");
   assert.deepEqual(stockOf(shop, "Lamp"), [10, 4, 10]);
 });
 
@@ -64,7 +64,7 @@ test("cancelling a sell order is refused, without any change, if its units have 
     order(inSession(0), "sell", named("Rope", 1), named("Lamp", 4)),
     order(inSession(1), "buy", named("Lamp", 11)),
   ]);
-  const refused = shop.runOne(cancellation(inSession(2)));
+  const refused = shop.runOne(cancelCommand(inSession(2)));
   assert.deepEqual(refused.kind === "refused" && refused.refusal, {
     reason: "insufficient-stock",
     line: 1,
@@ -82,13 +82,13 @@ test("cancelling a sell order is refused, without any change, if its units have 
   );
   // Once the units are back in stock, the sell order can be cancelled.
   shop.runOne(order(inSession(3), "sell", named("Lamp", 1)));
-  assert.equal(shop.runOne(cancellation(inSession(4))).kind, "cancelled");
+  assert.equal(shop.runOne(cancelCommand(inSession(4))).kind, "cancelled");
 });
 
 test("a purchase can be cancelled even if the returned units lift the stock above the market's maximum", () => {
   const shop = openShop({ ...goods, maxQuantity: 50 });
   shop.run([order(inSession(0), "buy", named("Rope", 5)), order(inSession(1), "sell", named("Rope", 5))]);
-  assert.equal(shop.runOne(cancellation(inSession(2))).kind, "cancelled");
+  assert.equal(shop.runOne(cancelCommand(inSession(2))).kind, "cancelled");
   assert.equal(stockOf(shop, "Rope")[0], 55);
   // The market refuses sell orders until the excess units are sold.
   const refused = shop.runOne(order(inSession(3), "sell", named("Rope", 1)));
@@ -105,10 +105,10 @@ for (const [where, entries] of [
     const shop = openShop();
     const commands = [
       order(inSession(0), "buy", named("Lamp", 3)),
-      cancellation(inSession(1)),
-      cancellation(inSession(2)),
-      cancellation(underKey(1)),
-      cancellation(inSession(1)),
+      cancelCommand(inSession(1)),
+      cancelCommand(inSession(2)),
+      cancelCommand(idempotencyKeyId(1)),
+      cancelCommand(inSession(1)),
     ];
     const replies = entries ? commands.map((command) => shop.runOne(command)) : shop.run(commands).replies;
     assert.deepEqual(
@@ -123,10 +123,10 @@ for (const [where, entries] of [
 test("cancelling an order number that does not exist yet is refused, and does not affect the order that later gets it", () => {
   const shop = openShop();
   const { replies } = shop.run([
-    cancellation(inSession(0), 0),
+    cancelCommand(inSession(0), 0),
     order(inSession(1), "buy", named("Lamp", 1)),
-    cancellation(inSession(2), 1),
-    cancellation(inSession(3), 0),
+    cancelCommand(inSession(2), 1),
+    cancelCommand(inSession(3), 0),
   ]);
   assert.deepEqual(
     replies.map((reply) => (reply.kind === "refused" ? reply.refusal : reply.kind)),
@@ -137,8 +137,8 @@ test("cancelling an order number that does not exist yet is refused, and does no
 test("repeating a cancellation returns the stored reply, and reusing its idempotency key for another order is refused", () => {
   const shop = openShop();
   shop.run([order(inSession(0), "buy", named("Lamp", 1)), order(inSession(1), "buy", named("Lamp", 1))]);
-  shop.runOne(cancellation(underKey(1)));
-  const again = shop.runOne(cancellation(underKey(1)));
+  shop.runOne(cancelCommand(idempotencyKeyId(1)));
+  const again = shop.runOne(cancelCommand(idempotencyKeyId(1)));
   assert.deepEqual(again.kind === "replayed" && again.answer.outcome, { kind: "cancellation", number: 0 });
-  assert.equal(shop.runOne(cancellation(underKey(1), 1)).kind, "key-reused");
+  assert.equal(shop.runOne(cancelCommand(idempotencyKeyId(1), 1)).kind, "key-reused");
 });

@@ -10,30 +10,30 @@
 import type { ValueOf } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
-import { orderUnits, remainingCommittedParts } from "../../market/changes/order-units.ts";
+import { remainingCommittedParts, unitsByLine } from "../../market/changes/order-units.ts";
 import type { Item, Market } from "../../market/state/market.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
-import { orderState, recordCancellation } from "../../market/state/transaction.ts";
-import { commitUnits, moveLine, stockRefusal } from "../../market/stock/ledger.ts";
+import { loadOrderState, recordCancellation } from "../../market/state/transaction.ts";
+import { checkDefaultStockChange, commitUnits, moveLine } from "../../market/stock/ledger.ts";
 import type { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
-import { countLines } from "../customers/purchases.ts";
+import { countPurchases } from "../customers/purchases.ts";
 import { orderRules } from "./order-request.ts";
-import type { hasShippedUnits, reversalRefusals } from "./replies.ts";
+import type { missingOrCancelledRefusals, shippedUnitsRefusal } from "./replies.ts";
 import { type nothingToWriteOff, writeOff } from "./write-off.ts";
 
 type Refusal =
   | OneOf<typeof stockRefusals>
-  | ValueOf<typeof outOfRange | typeof nothingToWriteOff | typeof hasShippedUnits>;
+  | ValueOf<typeof outOfRange | typeof nothingToWriteOff | typeof shippedUnitsRefusal>;
 
 /** Returns the order's state, or a refusal if the order does not exist or is already cancelled. */
-export function reversibleOrder(
+export function findUncancelledOrder(
   transaction: Transaction,
   number: OrderNumber,
-): OrderState | OneOf<typeof reversalRefusals> {
-  const state = orderState(transaction, number);
+): OrderState | OneOf<typeof missingOrCancelledRefusals> {
+  const state = loadOrderState(transaction, number);
   if (state === undefined) return { reason: "order-not-found", order: number };
   return state.cancellation === undefined ? state : { reason: "already-cancelled", order: number };
 }
@@ -43,45 +43,49 @@ export function cancelOrder(
   transaction: Transaction,
   number: OrderNumber,
   isWrittenOff = false,
-): OrderState | OneOf<typeof reversalRefusals> | Refusal {
+): OrderState | OneOf<typeof missingOrCancelledRefusals> | Refusal {
   const { market } = transaction;
-  const state = reversibleOrder(transaction, number);
+  const state = findUncancelledOrder(transaction, number);
   if ("reason" in state) return state;
   const { order } = state;
   if (isWrittenOff && order.side === "sell") return { reason: "nothing-to-write-off" };
-  const shipped = orderUnits(state).findIndex(({ fulfilled }) => fulfilled.length > 0);
+  const shipped = unitsByLine(state).findIndex(({ fulfilled }) => fulfilled.length > 0);
   if (shipped !== -1) return { reason: "order-fulfilled", line: shipped };
   const remaining = remainingLines(order, state);
   const sign = order.side === "buy" ? 1 : -1;
   const items = order.lines.map(({ id }) => itemWithId(market, id));
   for (const [i, item] of items.entries()) item.requested += remaining[i]?.quantity ?? 0;
-  const refusal = firstRefusal(market, items, sign);
+  const refusal = checkStockForCancellation(market, items, sign);
   for (const item of items) item.requested = 0;
   if (refusal !== undefined) return refusal;
   for (const line of remaining) {
     if (order.side === "buy") moveLine(transaction, line, "customers", "free");
     else moveLine(transaction, line, "free", "customers");
   }
-  if (order.side === "buy") countLines(transaction, remaining, order.customer, -1, order.position);
+  if (order.side === "buy") countPurchases(transaction, remaining, order.customer, -1, order.position);
   commitUnits(transaction, remainingCommittedParts(state), -1);
   recordCancellation(transaction, number);
   if (isWrittenOff) writeOff(transaction, number, remaining);
   return state;
 }
 
-function firstRefusal(market: Market, items: readonly Item[], sign: number): Refusal | undefined {
+function checkStockForCancellation(
+  market: Market,
+  items: readonly Item[],
+  sign: number,
+): Refusal | undefined {
   for (const [line, item] of items.entries()) {
     const refusal =
       sign > 0 && orderRules.of(market).cancellationMayExceedMaximum
-        ? returnRefusal(item)
-        : stockRefusal(market, item, sign * item.requested, line);
+        ? checkStockOverflow(item)
+        : checkDefaultStockChange(market, item, sign * item.requested, line);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
 }
 
 /** Refuses to put cancelled units back only if the stock would no longer be a safe integer. */
-function returnRefusal({ quantity, requested }: Item): Refusal | undefined {
+function checkStockOverflow({ quantity, requested }: Item): Refusal | undefined {
   return Number.isSafeInteger(quantity + requested)
     ? undefined
     : { reason: "out-of-range", what: "quantity" };

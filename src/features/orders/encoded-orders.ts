@@ -17,10 +17,10 @@ import type { OrderRequest } from "./order-request.ts";
 import { orderBody, placeCommandCode } from "./order-request.ts";
 
 /** A buffer that all instances of `EncodedOrders` reuse for encoding. */
-const scratch = new ByteWriter(4_096);
+const scratchWriter = new ByteWriter(4_096);
 
 /** The encoding of an order without its request id, which follows it in the `place` command. */
-const body = record("an order", orderBody);
+const orderBodyCodec = record("an order", orderBody);
 
 /** Decodes the bytes that `EncodedOrders.bodies` returns. */
 export function decodeOrderRequests(bytes: Uint8Array): readonly OrderRequest[] {
@@ -28,7 +28,7 @@ export function decodeOrderRequests(bytes: Uint8Array): readonly OrderRequest[] 
   for (const reader = new ByteReader(bytes); reader.remaining > 0; ) {
     if (reader.u8() !== placeCommandCode)
       throw new DecodeError("expected an order, but found another kind of command");
-    orders.push(body.read(reader));
+    orders.push(orderBodyCodec.read(reader));
   }
   return orders;
 }
@@ -36,44 +36,44 @@ export function decodeOrderRequests(bytes: Uint8Array): readonly OrderRequest[] 
 export class EncodedOrders {
   readonly #bodies = new ByteWriter(4_096);
   /** The end offset of each order's body. */
-  readonly #ends: number[] = [];
-  readonly #works: number[] = [];
-  readonly #hashes = new ByteWriter(256);
+  readonly #bodyEndOffsets: number[] = [];
+  readonly #workPerOrder: number[] = [];
+  readonly #orderHashes = new ByteWriter(256);
   /** The estimated cost of applying all orders (market/values/work.ts). */
   work = 0;
 
   get count(): number {
-    return this.#ends.length;
+    return this.#bodyEndOffsets.length;
   }
 
   /** Appends an order, and returns its estimated cost. */
   add(order: OrderRequest): number {
-    scratch.reset();
-    scratch.u8(placeCommandCode);
-    body.write(scratch, order);
-    hash.write(this.#hashes, scratch.hash());
-    this.#bodies.part(scratch, 0, scratch.length);
-    this.#ends.push(this.#bodies.length);
+    scratchWriter.reset();
+    scratchWriter.u8(placeCommandCode);
+    orderBodyCodec.write(scratchWriter, order);
+    hash.write(this.#orderHashes, scratchWriter.hash());
+    this.#bodies.appendRange(scratchWriter, 0, scratchWriter.length);
+    this.#bodyEndOffsets.push(this.#bodies.length);
     const work = orderWork(order);
-    this.#works.push(work);
+    this.#workPerOrder.push(work);
     this.work += work;
     return work;
   }
 
   /** Returns a hash of the whole request, which covers the number of orders, their contents and their sequence. */
   contentHash(): Hash128 {
-    const whole = new ByteWriter(this.#hashes.length + 8);
+    const whole = new ByteWriter(this.#orderHashes.length + 8);
     whole.varint(this.count);
-    whole.raw(this.#hashes.peek());
+    whole.raw(this.#orderHashes.peek());
     return whole.hash();
   }
 
   workOf(place: number): number {
-    return this.#works[place] ?? 0;
+    return this.#workPerOrder[place] ?? 0;
   }
 
   addWork(place: number, work: number): void {
-    this.#works[place] = this.workOf(place) + work;
+    this.#workPerOrder[place] = this.workOf(place) + work;
     this.work += work;
   }
 
@@ -90,17 +90,17 @@ export class EncodedOrders {
 
   /** Returns the encoded orders in the range [`from`, `to`), without request ids. */
   bodies(from: number, to: number): Uint8Array {
-    return this.#bodies.peek().subarray(this.#ends[from - 1] ?? 0, this.#ends[to - 1]);
+    return this.#bodies.peek().subarray(this.#bodyEndOffsets[from - 1] ?? 0, this.#bodyEndOffsets[to - 1]);
   }
 
   /** Encodes the `place` command for the order at index `place`, with the request id `id`. */
   command(place: number, id: RequestId, by?: Actor): Uint8Array {
-    const end = this.#ends[place];
+    const end = this.#bodyEndOffsets[place];
     assert(end !== undefined, () => `order ${place} of ${this.count}`);
-    scratch.reset();
-    writeActor(scratch, by);
-    scratch.part(this.#bodies, this.#ends[place - 1] ?? 0, end);
-    requestId.write(scratch, id);
-    return scratch.copy();
+    scratchWriter.reset();
+    writeActor(scratchWriter, by);
+    scratchWriter.appendRange(this.#bodies, this.#bodyEndOffsets[place - 1] ?? 0, end);
+    requestId.write(scratchWriter, id);
+    return scratchWriter.copy();
   }
 }

@@ -23,8 +23,8 @@ import { hash } from "../../market/values/field-codecs.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
 import { correctionsSince } from "../../market/versions.ts";
-import { countLines } from "../customers/purchases.ts";
-import { reversibleOrder } from "./cancel-order.ts";
+import { countPurchases } from "../customers/purchases.ts";
+import { findUncancelledOrder } from "./cancel-order.ts";
 import {
   affectsLines,
   describeLines,
@@ -33,12 +33,18 @@ import {
   shapeProblem,
   stockWork,
 } from "./order-request.ts";
-import { addOrder, adjustmentsRefusal, type PlacedDecision, selectLines, totalOf } from "./place-order.ts";
+import {
+  addOrder,
+  adjustmentsRefusal,
+  checkAndAllocateLines,
+  type PlacedDecision,
+  totalPriceOf,
+} from "./place-order.ts";
 import {
   invalidAdjustments,
   lineRefusals,
+  missingOrCancelledRefusals,
   placedReply,
-  reversalRefusals,
   shippedBeforeRestore,
 } from "./replies.ts";
 import {
@@ -50,7 +56,7 @@ import {
   returnRefusals,
 } from "./returns.ts";
 
-const difference = { differenceMinor: signed(1) };
+const differenceFields = { differenceMinor: signed(1) };
 
 const exchangeBody = {
   order: varint<OrderNumber>(),
@@ -58,7 +64,7 @@ const exchangeBody = {
   ...linesBody,
   adjustments: orderBody.adjustments,
   /** The price difference agreed with the buyer. The exchange is refused if the actual difference is not the same. */
-  expected: optional(1024, record("an expected difference", difference)),
+  expected: optional(1024, record("an expected difference", differenceFields)),
   /**
    * The id of a waiting-list offer to this customer. The new order then takes the offer's units instead of free ones.
    */
@@ -89,8 +95,8 @@ export interface ExchangePlan extends ReturnPlan {
 export function planExchange(
   transaction: Transaction,
   request: ExchangeRequest,
-): ExchangePlan | OneOf<typeof reversalRefusals | typeof returnRefusals> {
-  const state = reversibleOrder(transaction, request.order);
+): ExchangePlan | OneOf<typeof missingOrCancelledRefusals | typeof returnRefusals> {
+  const state = findUncancelledOrder(transaction, request.order);
   const plan = "reason" in state ? state : planReturn(transaction.market, state, request.returned);
   if ("reason" in plan) return plan;
   const { restock, target } = plan;
@@ -131,11 +137,11 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
     returned: isKept ? returned : [],
     since: state.order.position,
   };
-  const lines = request.offered?.lines ?? selectLines(market, "buy", purchase, basket);
+  const lines = request.offered?.lines ?? checkAndAllocateLines(market, "buy", purchase, basket);
   if ("reason" in lines) return lines;
   const invalid = adjustmentsRefusal(lines, request);
   if (invalid !== undefined) return invalid;
-  const totalMinor = totalOf(lines);
+  const totalMinor = totalPriceOf(lines);
   const differenceMinor = grandTotal({ lines, totalMinor, details: request }) - creditMinor;
   if (request.expected !== undefined && request.expected.differenceMinor !== differenceMinor)
     return { reason: "difference-changed", differenceMinor } as const;
@@ -150,11 +156,11 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
     );
   if (request.offered !== undefined) return request.offered.sell(place);
   for (const line of lines) tradeLine(transaction, line, "free", "customers");
-  countLines(transaction, lines, customer, 1, market.position);
+  countPurchases(transaction, lines, customer, 1, market.position);
   return place();
 }
 
-const exchange = command({
+const exchangeCommand = command({
   kind: "exchange",
   code: 230,
   since: (request) =>
@@ -175,11 +181,11 @@ const exchange = command({
   replies: [placedReply],
   refusals: [
     shippedBeforeRestore,
-    ...reversalRefusals,
+    ...missingOrCancelledRefusals,
     ...returnRefusals,
     ...lineRefusals,
     invalidAdjustments,
-    refusal("difference-changed", 230, difference),
+    refusal("difference-changed", 230, differenceFields),
   ],
   changes: [unitsReturned, orderPlaced],
   decide: decideExchange,
@@ -190,6 +196,6 @@ const exchange = command({
 export const exchanges = {
   name: "exchanges",
   tables: [],
-  commands: [exchange],
+  commands: [exchangeCommand],
   queries: [],
 } as const satisfies Feature;

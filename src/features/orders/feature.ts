@@ -18,7 +18,7 @@ import { decodeOrderRequests } from "./encoded-orders.ts";
 import {
   affectsLines,
   describeLines,
-  linesSince,
+  minRulesForLines,
   orderBody,
   orderRules,
   placeCommandCode,
@@ -28,15 +28,15 @@ import {
 import { placeOrder } from "./place-order.ts";
 import {
   cancelledReply,
-  hasShippedUnits,
   invalidAdjustments,
   lineRefusals,
+  missingOrCancelledRefusals,
   orderStateReply,
   placedReply,
   returnedReply,
-  reversalRefusals,
   shippedBeforeRestore,
-  stateReply,
+  shippedUnitsRefusal,
+  toOrderStateReply,
 } from "./replies.ts";
 import { skipOrders } from "./skip-orders.ts";
 import { nothingToWriteOff, unitsWrittenOff, writeOffField } from "./write-off.ts";
@@ -44,7 +44,7 @@ import { nothingToWriteOff, unitsWrittenOff, writeOffField } from "./write-off.t
 const placeCommand = command({
   kind: "place",
   code: placeCommandCode,
-  since: (request) => linesSince(request, 1),
+  since: (request) => minRulesForLines(request, 1),
   from: "client",
   body: orderBody,
   problem: (request) =>
@@ -77,12 +77,18 @@ const cancelCommand = command({
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [cancelledReply, returnedReply, orderStateReply],
-  refusals: [...reversalRefusals, ...stockRefusals, outOfRange, nothingToWriteOff, hasShippedUnits],
+  refusals: [
+    ...missingOrCancelledRefusals,
+    ...stockRefusals,
+    outOfRange,
+    nothingToWriteOff,
+    shippedUnitsRefusal,
+  ],
   changes: [orderCancelled, unitsWrittenOff],
   decide(transaction, { order: number, writeOff }) {
     const state = cancelOrder(transaction, number, writeOff);
     if ("reason" in state) return state;
-    if (state.events !== undefined) return { ...stateReply(state), cancelledAt: transaction.at };
+    if (state.events !== undefined) return { ...toOrderStateReply(state), cancelledAt: transaction.at };
     const { order, returns } = state;
     return returns === undefined
       ? ({ kind: "cancelled", order, at: transaction.at } as const)

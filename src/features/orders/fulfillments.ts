@@ -6,7 +6,7 @@
 import { constant, optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { fulfillmentCancelled, orderFulfilled, trackingChanged } from "../../market/changes/event-changes.ts";
-import { countUnits, orderUnits } from "../../market/changes/order-units.ts";
+import { countUnits, unitsByLine } from "../../market/changes/order-units.ts";
 import { command, noItems } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { locationName } from "../../market/items/item-stock.ts";
@@ -26,24 +26,24 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { lineIndex, text } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { correctionsSince, integritySince } from "../../market/versions.ts";
-import { erasureFieldsFor, eventCommand, eventLimitRefusal, tooManyEvents } from "./amendments.ts";
-import { reversibleOrder } from "./cancel-order.ts";
-import { displaceParcel, notAtLocation, packParcel, shelfRefusal } from "./parcels.ts";
-import { reversalRefusals, stateReply } from "./replies.ts";
+import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
+import { findUncancelledOrder } from "./cancel-order.ts";
+import { checkParcelStock, displaceParcel, notAtLocation, packParcel } from "./parcels.ts";
+import { missingOrCancelledRefusals, toOrderStateReply } from "./replies.ts";
 import { repeatsLine } from "./returns.ts";
 
-const unitsIn = (lines: readonly { readonly quantity: number }[]): number =>
+const totalQuantity = (lines: readonly { readonly quantity: number }[]): number =>
   lines.reduce((sum, { quantity }) => sum + quantity, 0);
 
 /**
  * Refuses if the order has too many shipping events. Each event lists every item and location that it moved, so a large
  * order is allowed fewer events.
  */
-function shippingLimitRefusal(state: OrderState, kind: OrderEvent["kind"]) {
+function checkShippingEventLimit(state: OrderState, kind: OrderEvent["kind"]) {
   const { events = [] } = state;
   const parts = events.reduce((sum, event) => sum + ("moved" in event ? event.moved.length : 0), 0);
   return parts < requestLimits.shippedPartsPerOrder
-    ? eventLimitRefusal(state, kind)
+    ? checkEventLimit(state, kind)
     : ({ reason: "too-many-changes" } as const);
 }
 
@@ -70,7 +70,7 @@ interface Shipment {
 /** Returns the units that the request would ship, or a refusal. The order must not be cancelled. Stock is not checked. */
 export function linesToShip(state: OrderState, request: Shipment) {
   if (request.once && hasTracking(state, request.tracking)) return { reason: "already-fulfilled" } as const;
-  const units = orderUnits(state);
+  const units = unitsByLine(state);
   const rest = (state.order.details?.shipping ?? [])
     .map(({ line }) => ({ line, quantity: countUnits(units[line]?.unfulfilled ?? []) }))
     .filter(({ quantity }) => quantity > 0);
@@ -83,14 +83,16 @@ export function linesToShip(state: OrderState, request: Shipment) {
     if (requested > available)
       return { reason: "fulfillment-too-large", line, requested, available } as const;
   }
-  return (unitsIn(lines) < unitsIn(rest) && shippingLimitRefusal(state, "order-fulfilled")) || lines;
+  return (
+    (totalQuantity(lines) < totalQuantity(rest) && checkShippingEventLimit(state, "order-fulfilled")) || lines
+  );
 }
 
 const trackingField = optional(2, text("a tracking text"));
 const unknownFulfillment = refusal("fulfillment-not-found", 212, {});
 
-const fulfill = command({
-  ...eventCommand,
+const fulfillCommand = command({
+  ...eventCommandDefaults,
   kind: "fulfill",
   code: 210,
   since: ({ location, once }) => ((location ?? once) === undefined ? integritySince : correctionsSince),
@@ -109,7 +111,7 @@ const fulfill = command({
   problem: ({ lines = [] }) => (repeatsLine(lines) ? "a fulfilment lists the same line twice" : undefined),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   refusals: [
-    ...reversalRefusals,
+    ...missingOrCancelledRefusals,
     refusal("nothing-to-fulfill", 210, {}),
     refusal("fulfillment-too-large", 211, { line: lineIndex, ...quantityRefusalFields }),
     refusal("already-fulfilled", 247, {}),
@@ -122,7 +124,7 @@ const fulfill = command({
   decide(transaction, request) {
     const { market, actor } = transaction;
     const { order, tracking, location: named } = request;
-    const state = reversibleOrder(transaction, order);
+    const state = findUncancelledOrder(transaction, order);
     if ("reason" in state) return state;
     const lines = linesToShip(state, request);
     if ("reason" in lines) return lines;
@@ -131,7 +133,7 @@ const fulfill = command({
       return { reason: "location-not-found", location: named } as const;
     const parcel = packParcel(market, state, lines, location);
     // A parcel that a restore reapplies has already been shipped, so the restored stock is not checked.
-    const missing = actor?.carriedFrom === undefined && shelfRefusal(market, parcel);
+    const missing = actor?.carriedFrom === undefined && checkParcelStock(market, parcel);
     if (missing) return missing;
     const kind = "order-fulfilled";
     displaceParcel(transaction, parcel, -1);
@@ -140,55 +142,57 @@ const fulfill = command({
     const texts = tracking !== undefined && {
       texts: { ...erasureFieldsFor(transaction, state.order.customer), tracking },
     };
-    return stateReply(recordEvent(transaction, state, { kind, order, id, lines, ...parcel, ...texts }));
+    return toOrderStateReply(
+      recordEvent(transaction, state, { kind, order, id, lines, ...parcel, ...texts }),
+    );
   },
   describe: ({ order, lines, location }) =>
-    `ship ${lines === undefined ? "the rest" : `${unitsIn(lines)} units`} of order ${order}${location === undefined ? "" : ` from ${location}`}`,
+    `ship ${lines === undefined ? "the rest" : `${totalQuantity(lines)} units`} of order ${order}${location === undefined ? "" : ` from ${location}`}`,
 });
 
 const cancelFulfillment = command({
-  ...eventCommand,
+  ...eventCommandDefaults,
   kind: "cancel-fulfillment",
   code: 211,
   body: { order: varint<OrderNumber>(), fulfillment: varint() },
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   refusals: [
-    ...reversalRefusals,
+    ...missingOrCancelledRefusals,
     unknownFulfillment,
     refusal("fulfillment-returned", 213, {}),
     tooManyEvents,
   ],
   changes: [fulfillmentCancelled, unitsRebooked],
   decide(transaction, { order, fulfillment: id }) {
-    const state = reversibleOrder(transaction, order);
+    const state = findUncancelledOrder(transaction, order);
     if ("reason" in state) return state;
     const kind = "fulfillment-cancelled";
     const shipped = activeFulfillments(state).find((each) => each.id === id);
     if (shipped === undefined) return { reason: "fulfillment-not-found" } as const;
-    const kept = orderUnits(state).flatMap(({ fulfilled }) =>
+    const kept = unitsByLine(state).flatMap(({ fulfilled }) =>
       fulfilled.filter(({ fulfillment }) => fulfillment === id),
     );
-    if (countUnits(kept) < unitsIn(shipped.lines)) return { reason: "fulfillment-returned" } as const;
-    const tooMany = shippingLimitRefusal(state, kind);
+    if (countUnits(kept) < totalQuantity(shipped.lines)) return { reason: "fulfillment-returned" } as const;
+    const tooMany = checkShippingEventLimit(state, kind);
     if (tooMany) return tooMany;
     displaceParcel(transaction, shipped, 1);
     commitUnits(transaction, shipped.moved, 1);
-    return stateReply(recordEvent(transaction, state, { kind, order, id, moved: shipped.moved }));
+    return toOrderStateReply(recordEvent(transaction, state, { kind, order, id, moved: shipped.moved }));
   },
   describe: ({ order, fulfillment }) => `undo fulfillment ${fulfillment} of order ${order}`,
 });
 
 const changeTracking = command({
-  ...eventCommand,
+  ...eventCommandDefaults,
   kind: "change-tracking",
   code: 246,
   since: correctionsSince,
   body: { order: varint<OrderNumber>(), fulfillment: varint(), tracking: trackingField },
   affects: noItems,
-  refusals: [...reversalRefusals, unknownFulfillment, tooManyEvents],
+  refusals: [...missingOrCancelledRefusals, unknownFulfillment, tooManyEvents],
   changes: [trackingChanged],
   decide(transaction, { order, fulfillment: id, tracking }) {
-    const state = reversibleOrder(transaction, order);
+    const state = findUncancelledOrder(transaction, order);
     if ("reason" in state) return state;
     if (!activeFulfillments(state).some((each) => each.id === id))
       return { reason: "fulfillment-not-found" } as const;
@@ -197,7 +201,7 @@ const changeTracking = command({
       ...(tracking !== undefined && { tracking }),
     };
     const event = { kind: "tracking-changed", order, id, texts } as const;
-    return eventLimitRefusal(state, event.kind) ?? stateReply(recordEvent(transaction, state, event));
+    return checkEventLimit(state, event.kind) ?? toOrderStateReply(recordEvent(transaction, state, event));
   },
   describe: ({ order, fulfillment }) => `change the tracking of fulfillment ${fulfillment} of order ${order}`,
 });
@@ -205,6 +209,6 @@ const changeTracking = command({
 export const fulfillments = {
   name: "fulfillments",
   tables: [],
-  commands: [fulfill, cancelFulfillment, changeTracking],
+  commands: [fulfillCommand, cancelFulfillment, changeTracking],
   queries: [],
 } as const satisfies Feature;

@@ -10,7 +10,7 @@ import { describeReference, itemReference } from "../../market/items/item-refere
 import { locationName, perLocation } from "../../market/items/item-stock.ts";
 import { ruleSet } from "../../market/rules.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
-import { hasParts } from "../../market/stock/locations.ts";
+import { hasBundlesOrLocations } from "../../market/stock/locations.ts";
 import { adjustments, minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { orderFields, quantity } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
@@ -19,15 +19,15 @@ import { locationsPerWorkUnit, workPerPart } from "../../market/values/work.ts";
 import { batchKeysSince, integritySince, salesSince, stockSince } from "../../market/versions.ts";
 import { admission } from "./admission.ts";
 
-const line = record("a line", {
+const lineRequest = record("a line", {
   item: itemReference(1, 4),
   quantity,
   /** Price limit per unit: the most a buyer pays, or the least a seller accepts. */
   limitMinor: optional(2, varint()),
 });
-export type LineRequest = Described<typeof line>;
+export type LineRequest = Described<typeof lineRequest>;
 
-export const requestedLines = list(line, 1, requestLimits.linesPerOrder, "a number of lines");
+export const requestedLines = list(lineRequest, 1, requestLimits.linesPerOrder, "a number of lines");
 
 /** Where the units of a purchase may come from. */
 export const sourcing = record("a choice of locations", {
@@ -53,7 +53,7 @@ export const linesBody = {
 export type LinesRequest = RecordOf<typeof linesBody>;
 
 /** Returns the lowest rules version that supports all fields of the request, and at least `base`. */
-export function linesSince(
+export function minRulesForLines(
   request: Pick<OrderRequest, "sourcing" | "admission" | "metadata" | "adjustments">,
   base: number,
 ): number {
@@ -86,7 +86,7 @@ function workForLocations(item: Item | undefined, units: number): number {
 
 /** Estimates the cost of allocating the lines' components and locations. */
 export function stockWork(market: Market, { lines }: Pick<LinesRequest, "lines">): number {
-  if (!hasParts(market)) return 0;
+  if (!hasBundlesOrLocations(market)) return 0;
   let work = 0;
   for (const line of lines) {
     const item = resolveItem(market, line.item);

@@ -5,8 +5,8 @@
 import {
   committedParts,
   countUnits,
-  orderUnits,
   splitUnits,
+  unitsByLine,
   unitsToShip,
 } from "../../market/changes/order-units.ts";
 import {
@@ -43,7 +43,7 @@ export const notAtLocation = refusal("not-at-location", 246, {
 });
 
 /** Returns a refusal if a shelf has fewer units than the parcel takes from it. */
-export function shelfRefusal(market: Market, parcel: Parcel) {
+export function checkParcelStock(market: Market, parcel: Parcel) {
   const taken = parcel.moved.map((part) => ({
     ...part,
     location: parcel.location ?? part.location ?? defaultLocation,
@@ -71,16 +71,16 @@ export function packParcel(
   location?: string,
 ): Parcel {
   const { order } = state;
-  const units = orderUnits(state);
+  const units = unitsByLine(state);
   const moved = lines.flatMap((each) => {
     const [shipped] = unitsToShip(order, units[each.line]?.unfulfilled ?? [], each, location);
     return committedParts(order, each.line, shipped);
   });
   if (location !== undefined) return { moved, location };
-  const missing = shelfRefusal(market, { moved });
+  const missing = checkParcelStock(market, { moved });
   const others = missing === undefined ? [] : surplusLocations(itemWithId(market, missing.id));
   const elsewhere = others.length === 1 ? packParcel(market, state, lines, others[0]) : undefined;
-  return elsewhere && shelfRefusal(market, elsewhere) === undefined ? elsewhere : { moved };
+  return elsewhere && checkParcelStock(market, elsewhere) === undefined ? elsewhere : { moved };
 }
 
 /**
@@ -101,7 +101,7 @@ export function restockAtParcelOrigin(
 ): void {
   const parcels = eventsOfKind(state, "order-fulfilled");
   if (parcels.every(({ location }) => location === undefined)) return;
-  const units = orderUnits(state);
+  const units = unitsByLine(state);
   for (const { line, quantity } of lines.filter(({ fulfilled }) => fulfilled)) {
     const shipped = units[line]?.fulfilled ?? [];
     for (const range of splitUnits(shipped, countUnits(shipped) - quantity)[1]) {

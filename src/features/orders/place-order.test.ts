@@ -6,11 +6,11 @@ import {
   changedItems,
   findItem,
   goods,
+  idempotencyKeyId,
   inSession,
   named,
   openShop,
   order,
-  underKey,
 } from "../../app/fixture.test-support.ts";
 import { itemId } from "../../lib/units.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
@@ -77,9 +77,9 @@ test("order numbers count from 0 without gaps, and refused orders get no number"
 
 const lamp = { id: 1, name: "Lamp" };
 const rope = { id: 2, name: "Rope" };
-const buyOnly: MarketDefinition = { ...goods, sides: ["buy"] };
+const buyOnlyMarket: MarketDefinition = { ...goods, sides: ["buy"] };
 const { maxQuantity: _most, maxPerOrder: _perOrder, ...unbounded } = goods;
-const dear: MarketDefinition = {
+const expensiveMarket: MarketDefinition = {
   ...unbounded,
   items: [{ name: "Lamp", priceMinor: 1_000_000_000_000, quantity: 1_000_000_000_000 }],
 };
@@ -92,10 +92,10 @@ interface RefusalCase {
   readonly refusal: unknown;
 }
 
-const refusals: readonly RefusalCase[] = [
+const refusalCases: readonly RefusalCase[] = [
   {
     of: "a side that the market does not allow",
-    definition: buyOnly,
+    definition: buyOnlyMarket,
     side: "sell",
     lines: [named("Lamp", 1)],
     refusal: { reason: "side-not-allowed", side: "sell" },
@@ -151,7 +151,7 @@ const refusals: readonly RefusalCase[] = [
   },
   {
     of: "selling beyond the largest possible stock",
-    definition: dear,
+    definition: expensiveMarket,
     side: "sell",
     lines: [named("Lamp", 1)],
     refusal: { reason: "max-quantity-exceeded", line: 0, ...lamp, requested: 1, available: 0 },
@@ -170,14 +170,14 @@ const refusals: readonly RefusalCase[] = [
   },
   {
     of: "a total above the largest safe integer",
-    definition: dear,
+    definition: expensiveMarket,
     side: "buy",
     lines: [named("Lamp", 9_000), named("Lamp", 8)],
     refusal: { reason: "out-of-range", what: "total" },
   },
 ];
 
-for (const { of, definition, side, lines, refusal } of refusals) {
+for (const { of, definition, side, lines, refusal } of refusalCases) {
   test(`an order is refused because of ${of}, and nothing changes`, () => {
     const shop = openShop(definition ?? goods);
     const before = [1, 2, 3].map((id) => findItem(shop.market, { kind: "id", id: itemId(id) }));
@@ -205,7 +205,7 @@ test("orders at the limits are accepted: buying the whole stock, selling up to t
     openShop({ ...goods, maxQuantity: 60 }).runOne(order(inSession(0), "sell", named("Rope", 10))).kind,
     "placed",
   );
-  const reply = openShop(dear).runOne(order(inSession(0), "buy", named("Lamp", 9_007)));
+  const reply = openShop(expensiveMarket).runOne(order(inSession(0), "buy", named("Lamp", 9_007)));
   assert.equal(reply.kind === "placed" && reply.order.totalMinor, 9_007_000_000_000_000);
 });
 
@@ -233,7 +233,7 @@ test("applying a log entry lists each changed item once, in its final state", ()
   const { rows } = shop.run([
     order(inSession(0), "buy", named("Lamp", 1)),
     order(inSession(1), "buy", named("Rope", 1)),
-    order(underKey(1), "buy", named("Lamp", 2)),
+    order(idempotencyKeyId(1), "buy", named("Lamp", 2)),
     acknowledgement(1),
   ]);
   assert.deepEqual(

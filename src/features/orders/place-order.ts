@@ -16,17 +16,17 @@ import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { recordOrder } from "../../market/state/transaction.ts";
-import { commitUnits, stockRefusal, tradeLine } from "../../market/stock/ledger.ts";
+import { checkDefaultStockChange, commitUnits, tradeLine } from "../../market/stock/ledger.ts";
 import type { OrderDetails } from "../../market/tables/order-details.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
-import { countLines } from "../customers/purchases.ts";
-import { allocate } from "./allocate.ts";
+import { countPurchases } from "../customers/purchases.ts";
+import { allocateUnits } from "./allocate.ts";
+import { type Basket, checkTermsOfSale } from "./check-terms-of-sale.ts";
 import type { LineRequest, LinesRequest, OrderRequest } from "./order-request.ts";
 import { orderRules } from "./order-request.ts";
 import type { invalidAdjustments, lineRefusals } from "./replies.ts";
 import { shippingLines } from "./shipping-lines.ts";
-import { type Basket, termsRefusal } from "./terms-refusal.ts";
 
 type Refusal = OneOf<typeof lineRefusals>;
 export type InvalidAdjustments = ValueOf<typeof invalidAdjustments>;
@@ -40,7 +40,7 @@ export function placeOrder(
   request: OrderRequest,
 ): PlacedDecision | Refusal | InvalidAdjustments {
   const { side, customer } = request;
-  const lines = selectLines(transaction.market, side, request);
+  const lines = checkAndAllocateLines(transaction.market, side, request);
   if ("reason" in lines) return lines;
   const invalid = adjustmentsRefusal(lines, request);
   if (invalid !== undefined) return invalid;
@@ -48,15 +48,15 @@ export function placeOrder(
     if (side === "sell") tradeLine(transaction, line, "customers", "free");
     else tradeLine(transaction, line, "free", "customers");
   }
-  if (side === "buy") countLines(transaction, lines, customer, 1, transaction.market.position);
-  return addOrder(transaction, side, request, lines, totalOf(lines));
+  if (side === "buy") countPurchases(transaction, lines, customer, 1, transaction.market.position);
+  return addOrder(transaction, side, request, lines, totalPriceOf(lines));
 }
 
 export function adjustmentsRefusal(
   lines: readonly OrderLine[],
   { adjustments }: Pick<OrderRequest, "adjustments">,
 ): InvalidAdjustments | undefined {
-  const why = adjustments && adjustmentsProblem({ lines, totalMinor: totalOf(lines) }, adjustments);
+  const why = adjustments && adjustmentsProblem({ lines, totalMinor: totalPriceOf(lines) }, adjustments);
   return why && { reason: "invalid-adjustments", why };
 }
 
@@ -66,7 +66,7 @@ export interface PlacedDecision {
 }
 
 /** Returns the order's lines with current prices and allocated units, or a refusal if any line cannot be filled. */
-export function selectLines(
+export function checkAndAllocateLines(
   market: Market,
   side: Side,
   request: LinesRequest,
@@ -90,7 +90,7 @@ export function selectLines(
   const priced = pricedLines(market, items, requests);
   // A sell order adds its units to the item's own stock at the default location.
   const isAllocated = side === "buy" && !isPlain;
-  const lines = isAllocated ? allocate(market, priced, sourcing, basket) : priced;
+  const lines = isAllocated ? allocateUnits(market, priced, sourcing, basket) : priced;
   if ("reason" in lines) return lines;
   // Several lines may name the same item, so its stock is checked against their total quantity.
   for (let i = 0; i < items.length; i++)
@@ -100,7 +100,7 @@ export function selectLines(
     checkTerms(market, side, items, lines, customer, basket);
   for (const item of items) item.requested = 0;
   if (refusal !== undefined) return refusal;
-  return totalOf(lines) > orderRules.of(market).totalMinorMax
+  return totalPriceOf(lines) > orderRules.of(market).totalMinorMax
     ? { reason: "out-of-range", what: "total" }
     : lines;
 }
@@ -121,7 +121,9 @@ function checkLines(
     const item = items[i] as Item;
     const { requested } = item;
     const refusal =
-      (isAllocated ? undefined : stockRefusal(market, item, side === "buy" ? -requested : requested, i)) ??
+      (isAllocated
+        ? undefined
+        : checkDefaultStockChange(market, item, side === "buy" ? -requested : requested, i)) ??
       checkQuantity(market, item, i, basket) ??
       checkPrice(side, item, lines[i] as LineRequest, i);
     if (refusal !== undefined) return refusal;
@@ -139,7 +141,7 @@ function checkTerms(
 ): Refusal | undefined {
   for (let i = 0; i < items.length; i++) {
     const { terms, links } = items[i] as Item;
-    const refusal = (terms ?? links) && termsRefusal(market, { side, customer, lines, basket }, i);
+    const refusal = (terms ?? links) && checkTermsOfSale(market, { side, customer, lines, basket }, i);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
@@ -175,7 +177,7 @@ function checkPrice(side: Side, item: Item, request: LineRequest, line: number):
  * Sums the prices of the lines. The result is exact up to `totalMinorMax`. Rounding cannot bring a larger total below
  * that limit, because it has the form 2^n − 1.
  */
-export function totalOf(lines: readonly OrderLine[]): number {
+export function totalPriceOf(lines: readonly OrderLine[]): number {
   let sum = 0;
   for (const { priceMinor, quantity } of lines) sum += priceMinor * quantity;
   return sum;
@@ -206,12 +208,12 @@ function orderLineName(market: Market, item: Item, reference: ItemReference): st
     : reference.name;
 }
 
-type GivenDetails = {
+type RequestedDetails = {
   readonly [Name in Exclude<keyof OrderDetails, "shipping">]?: OrderDetails[Name] | undefined;
 };
 
-function detailsOf(
-  { adjustments, metadata, holdReference, exchange }: GivenDetails,
+function buildOrderDetails(
+  { adjustments, metadata, holdReference, exchange }: RequestedDetails,
   shipping: OrderDetails["shipping"],
 ): OrderDetails | undefined {
   if ((adjustments ?? metadata ?? holdReference ?? exchange ?? shipping) === undefined) return undefined;
@@ -226,7 +228,7 @@ function detailsOf(
 export function addOrder(
   transaction: Transaction,
   side: Side,
-  request: Pick<LinesRequest, "shape" | "reference" | "customer"> & GivenDetails,
+  request: Pick<LinesRequest, "shape" | "reference" | "customer"> & RequestedDetails,
   lines: readonly OrderLine[],
   totalMinor: number,
 ): PlacedDecision {
@@ -240,7 +242,10 @@ export function addOrder(
     at: transaction.at,
   };
   setOrderTexts(order, request);
-  const details = detailsOf(request, side === "buy" ? shippingLines(transaction.market, lines) : undefined);
+  const details = buildOrderDetails(
+    request,
+    side === "buy" ? shippingLines(transaction.market, lines) : undefined,
+  );
   if (details !== undefined) {
     order.details = details;
     commitUnits(transaction, remainingCommittedParts({ order }), 1);

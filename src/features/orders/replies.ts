@@ -3,7 +3,7 @@
 import { choice, optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { locationName } from "../../market/items/item-stock.ts";
-import { laterRefusal, refusal, reply } from "../../market/state/reply.ts";
+import { extendedRefusal, refusal, reply } from "../../market/state/reply.ts";
 import {
   describeShortage,
   itemRefusalFields,
@@ -62,7 +62,7 @@ export const orderStateReply = reply({
     `order ${order.number} has ${events.length} events${cancelledAt === undefined ? "" : ", and is cancelled"}`,
 });
 
-export const stateReply = ({ cancellation, ...history }: OrderState) =>
+export const toOrderStateReply = ({ cancellation, ...history }: OrderState) =>
   ({ kind: "order-state", ...history, ...(cancellation && { cancelledAt: cancellation.at }) }) as const;
 
 /** Refuses a refund that is too large. `available` is the amount that can still be refunded. */
@@ -80,7 +80,7 @@ export const invalidAdjustments = refusal(
   ({ why }) => why,
 );
 
-export const hasShippedUnits = refusal("order-fulfilled", 214, { line: lineIndex });
+export const shippedUnitsRefusal = refusal("order-fulfilled", 214, { line: lineIndex });
 
 const lineRefusalFields = { line: lineIndex, ...itemRefusalFields };
 const nameOf = ({ name }: { readonly name: string }): string => name;
@@ -98,7 +98,7 @@ export const saleEndedRefusals = [
 export const termsRefusals = [
   ...saleEndedRefusals,
   refusal("customer-required", 19, lineRefusalFields, nameOf),
-  laterRefusal(
+  extendedRefusal(
     refusal("customer-limit", 20, { ...lineRefusalFields, ...quantityRefusalFields }, describeShortage),
     60,
     productRefusalFields,
@@ -132,7 +132,7 @@ export const lineRefusals = [
 const orderRefusalFields = { order: varint<OrderNumber>() };
 
 /** The refusals for a change of an order that does not exist or is already cancelled. */
-export const reversalRefusals = [
+export const missingOrCancelledRefusals = [
   refusal("order-not-found", 8, orderRefusalFields, ({ order }) => `${order}`),
   refusal("already-cancelled", 9, orderRefusalFields, ({ order }) => `${order}`),
 ] as const;

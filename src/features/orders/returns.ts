@@ -13,8 +13,8 @@ import {
   countUnits,
   type LineUnits,
   lineOfUnits,
-  orderUnits,
   splitUnits,
+  unitsByLine,
 } from "../../market/changes/order-units.ts";
 import { command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -32,11 +32,17 @@ import { lineIndex } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { correctionsSince, integritySince, journalSince, stockSince } from "../../market/versions.ts";
-import { countLines } from "../customers/purchases.ts";
-import { reversibleOrder } from "./cancel-order.ts";
+import { countPurchases } from "../customers/purchases.ts";
+import { findUncancelledOrder } from "./cancel-order.ts";
 import { orderRules } from "./order-request.ts";
 import { restockAtParcelOrigin } from "./parcels.ts";
-import { orderStateReply, refundTooLarge, returnedReply, reversalRefusals, stateReply } from "./replies.ts";
+import {
+  missingOrCancelledRefusals,
+  orderStateReply,
+  refundTooLarge,
+  returnedReply,
+  toOrderStateReply,
+} from "./replies.ts";
 
 /**
  * Refuses a return of too many units. `available` is the number of the line's units that have not been returned yet.
@@ -107,13 +113,13 @@ export interface ReturnPlan {
 
 const noUnits: Pick<LineUnits, "fulfilled" | "unfulfilled"> = { fulfilled: [], unfulfilled: [] };
 
-function planLines(
+function planReturnLines(
   state: OrderState,
   { lines, states = [] }: ReturnRequest,
 ): readonly PlannedLine[] | OneOf<typeof returnRefusals> {
   const { order } = state;
   // A sell order has no units that can be returned.
-  const all = order.side === "buy" ? orderUnits(state) : [];
+  const all = order.side === "buy" ? unitsByLine(state) : [];
   const planned: PlannedLine[] = [];
   for (const [i, { line, quantity: requested }] of lines.entries()) {
     const units = all[line] ?? noUnits;
@@ -126,12 +132,12 @@ function planLines(
     const available = counts[meant];
     if (requested > available) return { reason: "return-too-large", line, requested, available };
     const [, ranges] = splitUnits(units[meant], available - requested);
-    planned.push(plannedLine(state, line, ranges, meant === "fulfilled"));
+    planned.push(planReturnLine(state, line, ranges, meant === "fulfilled"));
   }
   return planned;
 }
 
-function plannedLine(
+function planReturnLine(
   { order }: OrderState,
   line: number,
   ranges: LineUnits["fulfilled"],
@@ -148,7 +154,7 @@ function plannedLine(
  * order has reached `returnedPartsPerOrder`, because a cancellation cannot replace it.
  */
 function returnsAllRemainingUnits(state: OrderState, lines: readonly PlannedLine[]): boolean {
-  const units = orderUnits(state);
+  const units = unitsByLine(state);
   return lines.every(
     ({ line, fulfilled, uncommitted, given }) =>
       (fulfilled ?? uncommitted) !== undefined &&
@@ -164,7 +170,7 @@ export function planReturn(
 ): ReturnPlan | OneOf<typeof returnRefusals> {
   const { restock, location } = request;
   const { returns = [] } = state;
-  const lines = planLines(state, request);
+  const lines = planReturnLines(state, request);
   if ("reason" in lines) return lines;
   const parts = returns
     .flatMap((row) => row.lines)
@@ -199,7 +205,7 @@ export function applyReturn(
       ...moveReturnedUnits(transaction, given, restock, target),
     };
   });
-  countLines(
+  countPurchases(
     transaction,
     plan.lines.map(({ given }) => given),
     order.customer,
@@ -249,7 +255,7 @@ function moveReturnedUnits(
   return { moved, ...(target && { location: target.name }) };
 }
 
-const returnUnits = command({
+const returnUnitsCommand = command({
   kind: "return-units",
   code: 18,
   since({ location, refundMinor, states, exchangedFor }) {
@@ -272,16 +278,16 @@ const returnUnits = command({
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [returnedReply, orderStateReply],
-  refusals: [...reversalRefusals, ...returnRefusals],
+  refusals: [...missingOrCancelledRefusals, ...returnRefusals],
   changes: [unitsReturned],
   decide(transaction, request) {
-    const before = reversibleOrder(transaction, request.order);
+    const before = findUncancelledOrder(transaction, request.order);
     if ("reason" in before) return before;
     const plan = planReturn(transaction.market, before, request);
     if ("reason" in plan) return plan;
     const state = applyReturn(transaction, plan, request.exchangedFor);
     const { order, returns = [], events } = state;
-    return events === undefined ? ({ kind: "returned", order, returns } as const) : stateReply(state);
+    return events === undefined ? ({ kind: "returned", order, returns } as const) : toOrderStateReply(state);
   },
   describe: ({ order, lines }) =>
     `return ${lines.map((each) => `${each.quantity} of line ${each.line}`).join(", ")} of order ${order}`,
@@ -290,6 +296,6 @@ const returnUnits = command({
 export const returns = {
   name: "returns",
   tables: [],
-  commands: [returnUnits],
+  commands: [returnUnitsCommand],
   queries: [],
 } as const satisfies Feature;

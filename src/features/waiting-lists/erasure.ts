@@ -5,7 +5,7 @@ import { indexOf } from "../../market/state/market.ts";
 import { holdEnded } from "../holds/replies.ts";
 import { releaseHold } from "../holds/rules.ts";
 import { holdsTable } from "../holds/tables.ts";
-import { listLimits, listRules } from "./tables.ts";
+import { waitingListLimits, waitingListRules } from "./tables.ts";
 
 /**
  * When a customer is erased, releases their waiting-list offers. It does so after the erasure, so that the recorded
@@ -16,13 +16,14 @@ export const endErasedOffers: Policy<AnyCommand & { readonly customer: string }>
   changes: [holdEnded],
   decide(transaction, request, decide) {
     const { market } = transaction;
-    if (!listRules.of(market).erasureEndsOffers) return decide(request);
+    if (!waitingListRules.of(market).erasureEndsOffers) return decide(request);
     const holds = indexOf(market, holdsTable);
-    const offers = holds.activeOf(request.customer).filter(({ marks }) => marks?.isOffer);
+    const offers = holds.activeHoldsOf(request.customer).filter(({ marks }) => marks?.isOffer);
     const decision = decide(request);
     const erased = offers.filter(({ hold }) => holds.find(hold)?.customer === undefined);
     erased.sort((a, b) => a.position - b.position);
-    for (const { hold } of erased.slice(0, listLimits.removalsPerCommand)) releaseHold(transaction, hold);
+    for (const { hold } of erased.slice(0, waitingListLimits.removalsPerCommand))
+      releaseHold(transaction, hold);
     return decision;
   },
 };

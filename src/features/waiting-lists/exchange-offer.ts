@@ -7,15 +7,20 @@ import type { Policy } from "../../market/core/policy.ts";
 import { type Market, resolveItem } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
-import { paymentDigest, refusalCause } from "../holds/payment-outcomes.ts";
-import { holdEnded, inactiveRefusals, refundRefusal } from "../holds/replies.ts";
+import { paymentDigest, paymentRefusalCause } from "../holds/payment-outcomes.ts";
+import { holdEnded, inactiveHoldRefusals, refundRefusal } from "../holds/replies.ts";
 import { findActiveHold, sellHeldUnits } from "../holds/rules.ts";
 import type { HoldRow } from "../holds/tables.ts";
 import { type ExchangeRequest, type OfferedUnits, planExchange } from "../orders/exchanges.ts";
 
-const refusals = [...inactiveRefusals, refundRefusal, refusal("offer-mismatch", 231, {})] as const;
+const offerRefusals = [...inactiveHoldRefusals, refundRefusal, refusal("offer-mismatch", 231, {})] as const;
 
-function matches(market: Market, offer: HoldRow, { lines }: ExchangeRequest, customer?: string): boolean {
+function offerMatchesRequest(
+  market: Market,
+  offer: HoldRow,
+  { lines }: ExchangeRequest,
+  customer?: string,
+): boolean {
   if (!offer.marks?.isOffer || customer === undefined || !isSameCustomer(offer.customer, customer))
     return false;
   return (
@@ -33,9 +38,9 @@ function matches(market: Market, offer: HoldRow, { lines }: ExchangeRequest, cus
 
 export const exchangeForOffer: Policy<
   AnyCommand & ExchangeRequest & OfferedUnits,
-  (typeof refusals)[number]
+  (typeof offerRefusals)[number]
 > = {
-  refusals,
+  refusals: offerRefusals,
   changes: [holdEnded],
   decide(transaction, request, decide) {
     if (request.offer === undefined) return decide(request);
@@ -44,9 +49,10 @@ export const exchangeForOffer: Policy<
     if ("reason" in plan) return decide(request);
     const offer = findActiveHold(transaction.market, request.offer);
     if ("reason" in offer) return offer;
-    if (!matches(transaction.market, offer, request, plan.customer)) return { reason: "offer-mismatch" };
+    if (!offerMatchesRequest(transaction.market, offer, request, plan.customer))
+      return { reason: "offer-mismatch" };
     const { reference = "" } = request;
-    const cause = refusalCause(offer, reference);
+    const cause = paymentRefusalCause(offer, reference);
     if (cause !== undefined) return { reason: "refund-due", cause };
     // The exchange counts as the offer's payment, so any other payment for the offer must be refunded.
     const paid = { ...offer, marks: { ...offer.marks, payment: paymentDigest(offer, reference) } };

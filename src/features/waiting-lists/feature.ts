@@ -7,7 +7,7 @@ import { list } from "../../lib/codec.ts";
 import { command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
-import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
+import { availableUnits, stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import {
   type Item,
   indexOf,
@@ -23,49 +23,62 @@ import type { Mutable } from "../../market/tables/rows.ts";
 import { existingItemId, hash, orderFields, text } from "../../market/values/field-codecs.ts";
 import { smallWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
-import { unitsRefusal } from "../access/buyer-rules.ts";
+import { checkBuyerUnitLimit } from "../access/buyer-rules.ts";
 import { buyerLimit } from "../access/replies.ts";
 import { describeHold } from "../holds/replies.ts";
 import { holdsTable } from "../holds/tables.ts";
-import { lineUseOf } from "../orders/allocate.ts";
+import { componentOfLine } from "../orders/allocate.ts";
+import { checkTermsOfSale } from "../orders/check-terms-of-sale.ts";
 import { setOrderTexts } from "../orders/place-order.ts";
 import { termsRefusals } from "../orders/replies.ts";
-import { termsRefusal } from "../orders/terms-refusal.ts";
-import { isQueuedFor } from "../waiting-room/gate.ts";
-import { itemsWithOffersDue, makeOffers, withheldRefusal } from "./offers.ts";
-import { pauseNotes, pauseQuery, pauseTable, setOffers } from "./pause.ts";
-import { entriesOf, findEntry, listQueries, placeOf } from "./queries.ts";
-import { drop, dropObsoleteEntries, isEvictable, removeEntries } from "./removal.ts";
-import { entryNotFound, entryReply, holdOffered, joinRefusals, listJoined, listLeft } from "./replies.ts";
-import { listSettings } from "./settings.ts";
-import { type EntryRow, entriesTable, entryFields, listLimits, listRules } from "./tables.ts";
+import { isReservedForSaleQueue } from "../waiting-room/gate.ts";
+import { checkWithheldUnits, itemsWithOffersDue, makeOffers } from "./offers.ts";
+import { offerPauseNotices, pauseQuery, pauseTable, setOffersCommand } from "./pause.ts";
+import { entriesOfCustomer, findEntry, placeInWaitingList, waitingListQueries } from "./queries.ts";
+import { dropObsoleteEntries, isEvictable, removeEntries, removeEntry } from "./removal.ts";
+import {
+  entryNotFound,
+  entryReply,
+  holdOffered,
+  joinRefusals,
+  waitingListJoined,
+  waitingListLeft,
+} from "./replies.ts";
+import { waitingListSettings } from "./settings.ts";
+import {
+  type EntryRow,
+  entryFields,
+  waitingListLimits,
+  waitingListRules,
+  waitingListTable,
+} from "./tables.ts";
 
-const common = { since: salesSince, loads: nothing } as const;
+const commandDefaults = { since: salesSince, loads: nothing } as const;
 
 /** Returns the refusal that the item's terms of sale would give this customer even if the item were in stock. */
-function termsProblem(market: Market, item: Item, quantity: number, customer: string) {
+function checkTermsIgnoringStock(market: Market, item: Item, quantity: number, customer: string) {
   const { id, name, priceMinor, links } = item;
-  const uses = links?.uses?.map((use) => lineUseOf(market, use));
+  const uses = links?.uses?.map((use) => componentOfLine(market, use));
   const lines = [{ id, name, quantity, priceMinor, ...(uses && { uses }) }];
-  return termsRefusal(market, { side: "buy", customer, lines, basket: undefined }, 0);
+  return checkTermsOfSale(market, { side: "buy", customer, lines, basket: undefined }, 0);
 }
 
 /**
  * Whether the customer already holds units of the stock that they want to wait for. Such a customer could keep the
  * units for ever, because each expiry of their hold would bring them a new offer.
  */
-function holdsWhatIsMissing(market: Market, item: Item, quantity: number, customer: string): boolean {
-  const missing = stocksTaken(item).filter(
+function alreadyHoldsAwaitedUnits(market: Market, item: Item, quantity: number, customer: string): boolean {
+  const missing = stocksTakenPerUnit(item).filter(
     ({ id, units }) => itemWithId(market, id).quantity < units * quantity,
   );
   const held = indexOf(market, holdsTable)
-    .activeOf(customer)
+    .activeHoldsOf(customer)
     .flatMap(({ lines }) => partsOf(lines));
   return held.some(({ id }) => id === item.id || missing.some((stock) => stock.id === id));
 }
 
-const join = command({
-  ...common,
+const joinCommand = command({
+  ...commandDefaults,
   kind: "join-waiting-list",
   code: 110,
   from: "client",
@@ -88,7 +101,7 @@ const join = command({
   work: unknownLinesWork,
   replies: [entryReply],
   refusals: [...joinRefusals, ...termsRefusals, unknownItem, buyerLimit],
-  changes: [listJoined, listLeft],
+  changes: [waitingListJoined, waitingListLeft],
   decide(transaction, request) {
     const { market, at, actor } = transaction;
     const { quantity, customer, hold, ticks } = request;
@@ -96,26 +109,30 @@ const join = command({
     if (item === undefined) return { reason: "item-not-found", item: referenceText(request.item) } as const;
     const { id, name } = item;
     const holds = indexOf(market, holdsTable);
-    const theirs = entriesOf(market, customer);
-    const hasItem = holdsWhatIsMissing(market, item, quantity, customer);
+    const theirs = entriesOfCustomer(market, customer);
+    const hasItem = alreadyHoldsAwaitedUnits(market, item, quantity, customer);
     if (hasItem || theirs.some((row) => row.item === id))
       return { reason: "already-waiting", id, name } as const;
     const isBuyer = actor?.buyer !== undefined;
     const refusal =
-      termsProblem(market, item, quantity, customer) ??
-      (isBuyer ? unitsRefusal(market, customer, quantity) : undefined);
+      checkTermsIgnoringStock(market, item, quantity, customer) ??
+      (isBuyer ? checkBuyerUnitLimit(market, customer, quantity) : undefined);
     if (refusal !== undefined) return refusal;
     const isFree =
-      withheldRefusal(market, [{ line: 0, item, quantity }], (each) => !isQueuedFor(market, each)) ===
-      undefined;
+      checkWithheldUnits(
+        market,
+        [{ line: 0, item, quantity }],
+        (each) => !isReservedForSaleQueue(market, each),
+      ) === undefined;
     if (isFree && availableUnits(market.items, item) >= quantity)
       return { reason: "item-available", id, name } as const;
     const isFull =
-      rowsOf(market, entriesTable).size >= listLimits.entries || theirs.length >= listLimits.perCustomer;
+      rowsOf(market, waitingListTable).size >= waitingListLimits.entries ||
+      theirs.length >= waitingListLimits.perCustomer;
     const evicted = isFull ? theirs.find((row) => isEvictable(market, row.item)) : undefined;
     if ((isFull && evicted === undefined) || (findEntry(market, hold) ?? holds.find(hold)) !== undefined)
       return { reason: "waiting-list-full" } as const;
-    if (evicted !== undefined) drop(transaction, evicted);
+    if (evicted !== undefined) removeEntry(transaction, evicted);
     const row: Mutable<EntryRow> = {
       hold,
       position: market.position,
@@ -127,15 +144,15 @@ const join = command({
       isBuyer,
     };
     setOrderTexts(row, request);
-    putRow(transaction, entriesTable, row);
-    recordChange(transaction, listJoined, { entry: row });
-    return { kind: "waiting-list-entry", entry: row, place: placeOf(market, row) } as const;
+    putRow(transaction, waitingListTable, row);
+    recordChange(transaction, waitingListJoined, { entry: row });
+    return { kind: "waiting-list-entry", entry: row, place: placeInWaitingList(market, row) } as const;
   },
   describe: ({ item, quantity }) => `wait for ${quantity} of ${describeReference(item)}`,
 });
 
-const leave = command({
-  ...common,
+const leaveCommand = command({
+  ...commandDefaults,
   kind: "leave-waiting-list",
   code: 111,
   from: "client",
@@ -144,12 +161,12 @@ const leave = command({
   work: smallWork,
   replies: [entryReply],
   refusals: [entryNotFound],
-  changes: [listLeft],
+  changes: [waitingListLeft],
   decide(transaction, { hold }) {
     const row = findEntry(transaction.market, hold);
     const { buyer = row?.customer } = transaction.actor ?? {};
     if (row === undefined || row.customer !== buyer) return { reason: "entry-not-found" } as const;
-    drop(transaction, row);
+    removeEntry(transaction, row);
     return { kind: "waiting-list-entry", entry: row } as const;
   },
   describe: ({ hold }) => `stop waiting for ${describeHold(hold)}`,
@@ -159,15 +176,15 @@ const leave = command({
  * Makes the offers that could not be made when the units were freed, because of the limit on offers per command, a sale
  * date, or a sale's queue.
  */
-const offer = command({
-  ...common,
+const makeOffersCommand = command({
+  ...commandDefaults,
   kind: "make-offers",
   code: 112,
   from: "leader",
-  body: { items: list(existingItemId, 1, listLimits.offersPerCommand, "a number of items") },
+  body: { items: list(existingItemId, 1, waitingListLimits.offersPerCommand, "a number of items") },
   propose(market) {
     const items = itemsWithOffersDue(market);
-    return items.length === 0 ? undefined : { items: items.slice(0, listLimits.offersPerCommand) };
+    return items.length === 0 ? undefined : { items: items.slice(0, waitingListLimits.offersPerCommand) };
   },
   affects({ items }, writeSet) {
     for (const id of items) writeSet.addItem({ kind: "id", id });
@@ -186,17 +203,17 @@ const offer = command({
 
 export const waitingLists = {
   name: "waiting-lists",
-  rules: listRules,
-  tables: [entriesTable, pauseTable],
-  commands: [join, leave, offer, setOffers, removeEntries],
-  queries: [...listQueries, pauseQuery],
-  settings: listSettings,
-  tick: { changes: [listLeft], affects: noItems, run: dropObsoleteEntries },
-  paused: pauseNotes,
+  rules: waitingListRules,
+  tables: [waitingListTable, pauseTable],
+  commands: [joinCommand, leaveCommand, makeOffersCommand, setOffersCommand, removeEntries],
+  queries: [...waitingListQueries, pauseQuery],
+  settings: waitingListSettings,
+  tick: { changes: [waitingListLeft], affects: noItems, run: dropObsoleteEntries },
+  paused: offerPauseNotices,
   gauges: {
     bazaar_waiting_list_entries: {
       help: "Number of entries in all waiting lists.",
-      of: (market) => rowsOf(market, entriesTable).size,
+      of: (market) => rowsOf(market, waitingListTable).size,
     },
   },
 } as const satisfies Feature;

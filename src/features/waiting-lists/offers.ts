@@ -7,7 +7,7 @@ import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import { type ItemId, ticks } from "../../lib/units.ts";
 import { isOnSale } from "../../market/items/bundle-terms.ts";
-import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
+import { availableUnits, stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import { removeRows, type Transaction } from "../../market/state/transaction.ts";
@@ -16,35 +16,35 @@ import type { stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
-import { unitsRefusal } from "../access/buyer-rules.ts";
-import { countLines } from "../customers/purchases.ts";
+import { checkBuyerUnitLimit } from "../access/buyer-rules.ts";
+import { countPurchases } from "../customers/purchases.ts";
 import { holdRules } from "../holds/requests.ts";
 import { storeHold } from "../holds/rules.ts";
-import { type HoldRow, holdsTable, partialTick, sizeOf } from "../holds/tables.ts";
+import { type HoldRow, holdSizeInLines, holdsTable, partialTick } from "../holds/tables.ts";
 import type { TakenLine } from "../holds/taken-lines.ts";
-import { partsTable } from "../imports/tables.ts";
-import { selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
-import { isQueuedFor, withSaleMarks } from "../waiting-room/gate.ts";
-import { type Goods, itemsOf } from "../waiting-room/stock.ts";
+import { stagedPartsTable } from "../imports/tables.ts";
+import { checkAndAllocateLines, setOrderTexts, totalPriceOf } from "../orders/place-order.ts";
+import { isReservedForSaleQueue, withSaleMarks } from "../waiting-room/gate.ts";
+import { itemsOfSale, type SaleGoods } from "../waiting-room/stock.ts";
 import { areOffersPaused } from "./pause.ts";
 import { holdOffered } from "./replies.ts";
 import {
   byRank,
-  countThrough,
+  countEntriesUpToRank,
   type EntryRow,
-  entriesTable,
-  listLimits,
-  listRules,
   rankOf,
+  waitingListLimits,
+  waitingListRules,
+  waitingListTable,
 } from "./tables.ts";
 
-type Group = readonly EntryRow[];
+type EntryGroup = readonly EntryRow[];
 
 /**
  * Returns the items with a waiting list that are among `stocks` or have a component among them, in no particular order.
  */
-export function awaitedItems(market: Market, stocks: ReadonlySet<ItemId>): readonly Item[] {
-  const { byItem } = indexOf(market, entriesTable);
+export function waitlistedItemsUsing(market: Market, stocks: ReadonlySet<ItemId>): readonly Item[] {
+  const { byItem } = indexOf(market, waitingListTable);
   if (byItem.size === 0) return [];
   const found = new Set([...stocks].filter((id) => byItem.has(id)));
   const isListed = ({ id }: { readonly id: ItemId }): boolean => stocks.has(id);
@@ -57,9 +57,9 @@ export function awaitedItems(market: Market, stocks: ReadonlySet<ItemId>): reado
  * Returns the item's waiting-list entries grouped by requested quantity, omitting quantities that exceed the available
  * stock.
  */
-function groupsOf(market: Market, item: Item): readonly Group[] {
+function entryGroupsWithinStock(market: Market, item: Item): readonly EntryGroup[] {
   const available = isOnSale(market.items, item, market.time) ? availableUnits(market.items, item) : 0;
-  const groups = available === 0 ? [] : (indexOf(market, entriesTable).byItem.get(item.id) ?? []);
+  const groups = available === 0 ? [] : (indexOf(market, waitingListTable).byItem.get(item.id) ?? []);
   return [...groups].flatMap(([quantity, group]) => (quantity <= available ? [group] : []));
 }
 
@@ -71,7 +71,7 @@ function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "custom
   const { item: id, quantity, customer = "" } = row;
   if (availableUnits(market.items, itemWithId(market, id)) < quantity) return "anybody";
   if (row.isBuyer && isHidden(itemWithId(market, id))) return "customer";
-  const lines = selectLines(market, "buy", {
+  const lines = checkAndAllocateLines(market, "buy", {
     shape: "single",
     lines: [{ item: { kind: "id", id }, quantity }],
     customer,
@@ -79,8 +79,9 @@ function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "custom
   if ("reason" in lines)
     return lines.reason === "customer-limit" || lines.reason === "out-of-range" ? "customer" : "anybody";
   const holds = indexOf(market, holdsTable);
-  if (holds.active.lines + sizeOf({ lines }) > holdRules.of(market).activeHoldLinesMax) return "anybody";
-  const isLimited = row.isBuyer && unitsRefusal(market, customer, quantity) !== undefined;
+  if (holds.active.lines + holdSizeInLines({ lines }) > holdRules.of(market).activeHoldLinesMax)
+    return "anybody";
+  const isLimited = row.isBuyer && checkBuyerUnitLimit(market, customer, quantity) !== undefined;
   return isLimited || holds.find(row.hold) !== undefined ? "customer" : lines;
 }
 
@@ -88,9 +89,9 @@ function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "custom
  * Yields the waiting-list entries that can be filled, oldest first. Each is checked lazily, so the caller may make
  * offers while iterating.
  */
-function* fitting(
+function* fillableEntries(
   market: Market,
-  groups: readonly Group[],
+  groups: readonly EntryGroup[],
 ): Generator<readonly [EntryRow, readonly OrderLine[]], undefined> {
   // The next entry of each group, sorted so that `pop` returns the oldest.
   const heads = groups
@@ -101,14 +102,15 @@ function* fitting(
     const lines = linesFor(market, row);
     if (lines === "anybody") continue;
     if (lines !== "customer") yield [row, lines];
-    const next = group[countThrough(group, rankOf(row))];
+    const next = group[countEntriesUpToRank(group, rankOf(row))];
     if (next === undefined) continue;
     const place = firstIndexWhere(0, heads.length, (i) => byRank(heads[i]?.row ?? next, next) < 0);
     heads.splice(place, 0, { row: next, group });
   }
 }
 
-const hasFitting = (market: Market, group: Group): boolean => fitting(market, [group]).next().done !== true;
+const hasFillableEntry = (market: Market, group: EntryGroup): boolean =>
+  fillableEntries(market, [group]).next().done !== true;
 
 /**
  * Whether no offers may be made now: an operator has paused them, or an import is being applied. A half-applied import
@@ -116,17 +118,17 @@ const hasFitting = (market: Market, group: Group): boolean => fitting(market, [g
  */
 const areOffersSuspended = (market: Market): boolean =>
   areOffersPaused(market) ||
-  (listRules.of(market).offersWaitForImports && indexOf(market, partsTable).isAccepted);
+  (waitingListRules.of(market).offersWaitForImports && indexOf(market, stagedPartsTable).isAccepted);
 
 /** Returns the items for which an offer is due, sorted by their oldest entry that can be filled. */
 export function itemsWithOffersDue(market: Market): readonly ItemId[] {
   if (areOffersSuspended(market)) return [];
-  const first = [...indexOf(market, entriesTable).byItem.keys()].flatMap((id) => {
+  const first = [...indexOf(market, waitingListTable).byItem.keys()].flatMap((id) => {
     const item = itemWithId(market, id);
-    const groups = groupsOf(market, item);
-    return groups.length === 0 || isQueuedFor(market, item)
+    const groups = entryGroupsWithinStock(market, item);
+    return groups.length === 0 || isReservedForSaleQueue(market, item)
       ? []
-      : (fitting(market, groups).next().value?.[0] ?? []);
+      : (fillableEntries(market, groups).next().value?.[0] ?? []);
   });
   return first.sort(byRank).map(({ item }) => item);
 }
@@ -134,20 +136,22 @@ export function itemsWithOffersDue(market: Market): readonly ItemId[] {
 export function makeOffers(transaction: Transaction, items: readonly Item[]): void {
   const { market, at } = transaction;
   if (areOffersSuspended(market)) return;
-  const groups = items.flatMap((item) => (isQueuedFor(market, item) ? [] : groupsOf(market, item)));
-  let left: number = listLimits.offersPerCommand;
-  for (const [row, lines] of fitting(market, groups)) {
-    removeRows(transaction, entriesTable, row.position);
+  const groups = items.flatMap((item) =>
+    isReservedForSaleQueue(market, item) ? [] : entryGroupsWithinStock(market, item),
+  );
+  let left: number = waitingListLimits.offersPerCommand;
+  for (const [row, lines] of fillableEntries(market, groups)) {
+    removeRows(transaction, waitingListTable, row.position);
     for (const line of lines) moveLine(transaction, line, "free", "held");
-    countLines(transaction, lines, row.customer, 1, market.position);
+    countPurchases(transaction, lines, row.customer, 1, market.position);
     const hold: Mutable<HoldRow> = {
       // Holds are keyed by position, and one command can make many offers. So an offer takes the position of its
       // waiting-list entry, and `revision` records when its units were added to the purchase counts.
       ...{ hold: row.hold, position: row.position, revision: { version: 1, position: market.position } },
-      ...{ shape: "single", lines, totalMinor: totalOf(lines), marks: { isOffer: true } },
+      ...{ shape: "single", lines, totalMinor: totalPriceOf(lines), marks: { isOffer: true } },
       ...{ at, tick: market.ticks, expires: ticks(market.ticks + row.ticks + partialTick) },
     };
-    if (listRules.of(market).offersStoreEntries) {
+    if (waitingListRules.of(market).offersStoreEntries) {
       const { item, quantity, isBuyer } = row;
       hold.marks = {
         ...hold.marks,
@@ -165,7 +169,7 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
  * for the same item and quantity are assumed to be fillable. Only the waiting lists of items for which `isServed` is
  * true withhold units.
  */
-export function withheldRefusal(
+export function checkWithheldUnits(
   market: Market,
   lines: readonly TakenLine[],
   isServed: (item: Item) => boolean,
@@ -173,7 +177,7 @@ export function withheldRefusal(
 ): ValueOf<(typeof stockRefusals)[0]> | undefined {
   const demands = new Map<ItemId, { readonly first: TakenLine; readonly requested: number }>();
   for (const line of lines) {
-    for (const { id, units } of stocksTaken(line.item)) {
+    for (const { id, units } of stocksTakenPerUnit(line.item)) {
       const { first = line, requested = 0 } = demands.get(id) ?? {};
       demands.set(id, { first, requested: requested + units * line.quantity });
     }
@@ -184,11 +188,11 @@ export function withheldRefusal(
   }
   for (const [id, { first, requested }] of demands) {
     const { name, quantity: free, held } = itemWithId(market, id);
-    const claims = awaitedItems(market, new Set([id]))
+    const claims = waitlistedItemsUsing(market, new Set([id]))
       .filter(isServed)
       .flatMap((item) => {
-        const units = stocksTaken(item).find((stock) => stock.id === id)?.units ?? 0;
-        return groupsOf(market, item).map((group) => ({
+        const units = stocksTakenPerUnit(item).find((stock) => stock.id === id)?.units ?? 0;
+        return entryGroupsWithinStock(market, item).map((group) => ({
           group,
           units: units * group.length * (group[0]?.quantity ?? 0),
         }));
@@ -199,7 +203,7 @@ export function withheldRefusal(
         all.reduce((total, { units }) => total + units, 0),
       );
     if (requested <= free - sum(claims)) continue;
-    const withheld = sum(claims.filter(({ group }) => hasFitting(market, group)));
+    const withheld = sum(claims.filter(({ group }) => hasFillableEntry(market, group)));
     if (withheld === 0 || requested <= free - withheld) continue;
     const shortage = {
       line: first.line,
@@ -222,12 +226,14 @@ export function withheldRefusal(
  * Returns an upper bound on how many of a sale's free units would go to waiting lists, if the sale's queue did not come
  * first.
  */
-export function unitsAwaited(market: Market, sale: Goods): number {
-  const { byItem } = indexOf(market, entriesTable);
+export function unitsWantedByWaitingLists(market: Market, sale: SaleGoods): number {
+  const { byItem } = indexOf(market, waitingListTable);
   if (byItem.size === 0) return 0;
-  const stocks = new Set(itemsOf(market, sale).flatMap((item) => stocksTaken(item).map(({ id }) => id)));
+  const stocks = new Set(
+    itemsOfSale(market, sale).flatMap((item) => stocksTakenPerUnit(item).map(({ id }) => id)),
+  );
   let sum = 0;
-  for (const item of awaitedItems(market, stocks)) {
+  for (const item of waitlistedItemsUsing(market, stocks)) {
     const groups = [...(byItem.get(item.id) ?? [])];
     const wanted = groups.reduce((units, [quantity, entries]) => units + quantity * entries.length, 0);
     sum += Math.min(wanted, availableUnits(market.items, item));

@@ -24,7 +24,7 @@ export const pauseTable = table({
 
 export const areOffersPaused = (market: Market): boolean => rowsOf(market, pauseTable).size > 0;
 
-const fields = { isPaused: flag(1) };
+const pauseFields = { isPaused: flag(1) };
 
 export const renderOffers = ({ isPaused }: { readonly isPaused: boolean }): string =>
   `{"paused":${isPaused}}`;
@@ -32,7 +32,7 @@ export const renderOffers = ({ isPaused }: { readonly isPaused: boolean }): stri
 const offersChanged = change({
   kind: "offers-changed",
   code: 151,
-  fields,
+  fields: pauseFields,
   personal: undefined,
   movements: () => [],
   show: (offers) => ({ number: 0, details: `"offers":${renderOffers(offers)}` }),
@@ -41,18 +41,18 @@ const offersChanged = change({
 const offersReply = reply({
   kind: "offers",
   code: 150,
-  fields,
+  fields: pauseFields,
   remembered: "reply",
   describe: ({ isPaused }) => (isPaused ? "paused" : "resumed"),
 });
 
 /** Pauses or resumes all offers. After a resume, the leader proposes the overdue offers with its next tick. */
-export const setOffers = command({
+export const setOffersCommand = command({
   kind: "set-offers",
   code: 152,
   since: integritySince,
   from: "client",
-  body: fields,
+  body: pauseFields,
   loads: nothing,
   affects: noItems,
   work: smallWork,
@@ -78,7 +78,7 @@ export const pauseQuery = query({
   run: (market) => rowsOf(market, pauseTable).all(),
 });
 
-export const pauseNotes = (market: Market) =>
+export const offerPauseNotices = (market: Market) =>
   rowsOf(market, pauseTable)
     .all()
     .map(({ at }) => ({

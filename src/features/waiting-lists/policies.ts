@@ -10,12 +10,12 @@ import type { RetakeCheck } from "../holds/payments.ts";
 import type { keepRefund } from "../holds/refunds.ts";
 import type { extensionBody } from "../holds/requests.ts";
 import { holdsTable, partialTick } from "../holds/tables.ts";
-import { takingPolicies } from "../holds/taken-lines.ts";
-import { isQueuedFor } from "../waiting-room/gate.ts";
-import { awaitedItems, makeOffers, withheldRefusal } from "./offers.ts";
-import { drop } from "./removal.ts";
-import { holdOffered, listLeft } from "./replies.ts";
-import { entriesTable } from "./tables.ts";
+import { policiesForTakenUnits } from "../holds/taken-lines.ts";
+import { isReservedForSaleQueue } from "../waiting-room/gate.ts";
+import { checkWithheldUnits, makeOffers, waitlistedItemsUsing } from "./offers.ts";
+import { removeEntry } from "./removal.ts";
+import { holdOffered, waitingListLeft } from "./replies.ts";
+import { waitingListTable } from "./tables.ts";
 
 /**
  * Policies that keep other buyers from taking units that a waiting-list entry could get, unless a sale's queue has
@@ -25,18 +25,20 @@ export const {
   making: waitingListPriority,
   changing: waitingListPriorityOnChange,
   exchanging: waitingListPriorityOnExchange,
-} = takingPolicies<(typeof stockRefusals)[0]>({
+} = policiesForTakenUnits<(typeof stockRefusals)[0]>({
   refusals: [stockRefusals[0]],
-  applies: (market) => indexOf(market, entriesTable).byItem.size > 0,
+  applies: (market) => indexOf(market, waitingListTable).byItem.size > 0,
   decide: ({ market }, { lines, exchange }, decide) =>
-    withheldRefusal(market, lines, (item) => !isQueuedFor(market, item), exchange?.restocked) ?? decide(),
+    checkWithheldUnits(market, lines, (item) => !isReservedForSaleQueue(market, item), exchange?.restocked) ??
+    decide(),
 });
 
 /**
  * Refuses a late payment the units that a waiting list could get. A late payment has no place in a sale's queue, so
  * this applies even during a sale.
  */
-export const waitingListsFirst: RetakeCheck = (market, lines) => withheldRefusal(market, lines, () => true);
+export const waitingListsFirst: RetakeCheck = (market, lines) =>
+  checkWithheldUnits(market, lines, () => true);
 
 /**
  * When a restore keeps the refund of an offer, removes the offer's waiting-list entry. Otherwise the restored market
@@ -44,11 +46,11 @@ export const waitingListsFirst: RetakeCheck = (market, lines) => withheldRefusal
  */
 export const dropRefundedEntry: Policy<ValueOf<typeof keepRefund>> = {
   refusals: [],
-  changes: [listLeft],
+  changes: [waitingListLeft],
   decide(transaction, command, decide) {
     const { position, hold } = command.refunded;
-    const waiting = rowsOf(transaction.market, entriesTable).get(position);
-    if (waiting !== undefined && equalHash(waiting.hold, hold)) drop(transaction, waiting);
+    const waiting = rowsOf(transaction.market, waitingListTable).get(position);
+    if (waiting !== undefined && equalHash(waiting.hold, hold)) removeEntry(transaction, waiting);
     return decide(command);
   },
 };
@@ -69,17 +71,18 @@ function affectsOffers(writeSet: WriteSet): void {
   const { market, forecast, items } = writeSet;
   forecast.shortestTimer = Math.min(
     forecast.shortestTimer,
-    indexOf(market, entriesTable).shortestTicks + partialTick,
+    indexOf(market, waitingListTable).shortestOfferTicks + partialTick,
   );
   if (items.size > 0 && writeSet.isPending("relinks")) writeSet.all = true;
-  if (!writeSet.all) for (const { id } of awaitedItems(market, items)) writeSet.addItem({ kind: "id", id });
+  if (!writeSet.all)
+    for (const { id } of waitlistedItemsUsing(market, items)) writeSet.addItem({ kind: "id", id });
 }
 
 export const offerToWaitingLists: StockReleaseHandler = {
   changes: [holdOffered],
   affects: affectsOffers,
   run(transaction, freed) {
-    const items = awaitedItems(transaction.market, freed);
+    const items = waitlistedItemsUsing(transaction.market, freed);
     if (items.length > 0) makeOffers(transaction, items);
   },
 };

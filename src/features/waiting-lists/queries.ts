@@ -4,20 +4,28 @@ import { optional, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { formatHash, type Hash128 } from "../../lib/hash128.ts";
 import { query } from "../../market/core/query.ts";
 import { isOnSale } from "../../market/items/bundle-terms.ts";
-import { stocksTaken } from "../../market/items/item-stock.ts";
+import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { type Item, indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { currentHold } from "../holds/rules.ts";
 import { holdRow } from "../holds/tables.ts";
-import { awaitedItems } from "./offers.ts";
-import { byRank, countThrough, type EntryRow, entriesTable, entryRow, listRules, rankOf } from "./tables.ts";
+import { waitlistedItemsUsing } from "./offers.ts";
+import {
+  byRank,
+  countEntriesUpToRank,
+  type EntryRow,
+  entryRow,
+  rankOf,
+  waitingListRules,
+  waitingListTable,
+} from "./tables.ts";
 
 export const findEntry = (market: Market, id: Hash128): EntryRow | undefined =>
-  indexOf(market, entriesTable).byId.get(formatHash(id));
+  indexOf(market, waitingListTable).byId.get(formatHash(id));
 
-export const entriesOf = (market: Market, customer: string): readonly EntryRow[] =>
-  indexOf(market, entriesTable).byCustomer.get(customerKey(customer)) ?? [];
+export const entriesOfCustomer = (market: Market, customer: string): readonly EntryRow[] =>
+  indexOf(market, waitingListTable).byCustomer.get(customerKey(customer)) ?? [];
 
 /**
  * A cache for one query: the items on sale that have waiting lists, keyed by the ids of the stocks that they compete
@@ -34,23 +42,27 @@ function competingItemsOf(
   { item, quantity }: EntryRow,
   cache: CompetingItemsCache,
 ): readonly Item[] {
-  const stocks = stocksTaken(itemWithId(market, item));
+  const stocks = stocksTakenPerUnit(itemWithId(market, item));
   const missing = stocks.filter(({ id, units }) => itemWithId(market, id).quantity < units * quantity);
   const ids = (missing.length > 0 ? missing : stocks).map(({ id }) => id);
   const rivals =
     cache.get(ids.join()) ??
-    awaitedItems(market, new Set(ids)).filter((each) => isOnSale(market.items, each, market.time));
+    waitlistedItemsUsing(market, new Set(ids)).filter((each) => isOnSale(market.items, each, market.time));
   cache.set(ids.join(), rivals);
   return rivals.filter(({ id }) => id !== item);
 }
 
 /** Returns the entry's place on its waiting list, counted from 1. */
-export function placeOf(market: Market, entry: EntryRow, cache: CompetingItemsCache = new Map()): number {
-  const { byItem } = indexOf(market, entriesTable);
-  const rivals = listRules.of(market).placesSpanItems ? competingItemsOf(market, entry, cache) : [];
+export function placeInWaitingList(
+  market: Market,
+  entry: EntryRow,
+  cache: CompetingItemsCache = new Map(),
+): number {
+  const { byItem } = indexOf(market, waitingListTable);
+  const rivals = waitingListRules.of(market).placesSpanItems ? competingItemsOf(market, entry, cache) : [];
   let place = 0;
   for (const { id } of [{ id: entry.item }, ...rivals])
-    for (const group of byItem.get(id)?.values() ?? []) place += countThrough(group, rankOf(entry));
+    for (const group of byItem.get(id)?.values() ?? []) place += countEntriesUpToRank(group, rankOf(entry));
   return place;
 }
 
@@ -60,10 +72,10 @@ export const entryView = record("an entry or its offer", {
   offer: optional(2, holdRow),
 });
 
-const viewOf = (market: Market, entry: EntryRow, cache?: CompetingItemsCache) => ({
+const entryWithPlace = (market: Market, entry: EntryRow, cache?: CompetingItemsCache) => ({
   waiting: {
     entry: { ...entry, name: itemWithId(market, entry.item).name },
-    place: placeOf(market, entry, cache),
+    place: placeInWaitingList(market, entry, cache),
   },
 });
 
@@ -74,12 +86,16 @@ const entryQuery = query({
   row: entryView,
   run(market, { hold }) {
     const [entry, held] = [findEntry(market, hold), currentHold(market, hold)];
-    return entry !== undefined ? [viewOf(market, entry)] : held?.marks?.isOffer ? [{ offer: held }] : [];
+    return entry !== undefined
+      ? [entryWithPlace(market, entry)]
+      : held?.marks?.isOffer
+        ? [{ offer: held }]
+        : [];
   },
 });
 
 /** `customer` matches any spelling of the name, and `buyer` only the exact spelling. */
-export const listFilter = {
+export const entryFilter = {
   name: optional(1, itemName),
   customer: optional(2, text("a customer")),
   buyer: optional(4, text("a buyer")),
@@ -90,9 +106,9 @@ export const listFilter = {
 /** Returns the matching entries, oldest first. */
 export function selectEntries(
   market: Market,
-  { name, buyer, customer = buyer, after, limit }: RecordOf<typeof listFilter>,
+  { name, buyer, customer = buyer, after, limit }: RecordOf<typeof entryFilter>,
 ): EntryRow[] {
-  const { byItem } = indexOf(market, entriesTable);
+  const { byItem } = indexOf(market, waitingListTable);
   const item = name === undefined ? undefined : resolveItem(market, { kind: "name", name });
   const lists =
     name === undefined
@@ -103,23 +119,23 @@ export function selectEntries(
   const groups =
     customer === undefined
       ? lists.flatMap((groups) => [...groups.values()])
-      : [entriesOf(market, customer).filter(matches)];
+      : [entriesOfCustomer(market, customer).filter(matches)];
   const firstOf = (group: readonly EntryRow[]): readonly EntryRow[] => {
-    const from = countThrough(group, after);
+    const from = countEntriesUpToRank(group, after);
     return group.slice(from, from + limit);
   };
   return groups.flatMap(firstOf).sort(byRank).slice(0, limit);
 }
 
-const listQuery = query({
+const waitingListQuery = query({
   kind: "waiting-list",
   code: 111,
-  fields: listFilter,
+  fields: entryFilter,
   row: entryView,
   run(market, filter) {
     const cache: CompetingItemsCache = new Map();
-    return selectEntries(market, filter).map((entry) => viewOf(market, entry, cache));
+    return selectEntries(market, filter).map((entry) => entryWithPlace(market, entry, cache));
   },
 });
 
-export const listQueries = [entryQuery, listQuery] as const;
+export const waitingListQueries = [entryQuery, waitingListQuery] as const;

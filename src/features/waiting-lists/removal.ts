@@ -13,13 +13,13 @@ import { putRow, recordChange, removeRows, type Transaction } from "../../market
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
-import { entriesOf, listFilter, selectEntries } from "./queries.ts";
-import { listChanged, listLeft } from "./replies.ts";
-import { byRank, type EntryRow, entriesTable, listLimits, listRules } from "./tables.ts";
+import { entriesOfCustomer, entryFilter, selectEntries } from "./queries.ts";
+import { waitingListChanged, waitingListLeft } from "./replies.ts";
+import { byRank, type EntryRow, waitingListLimits, waitingListRules, waitingListTable } from "./tables.ts";
 
-export function drop(transaction: Transaction, row: EntryRow): void {
-  removeRows(transaction, entriesTable, row.position);
-  recordChange(transaction, listLeft, { entry: row });
+export function removeEntry(transaction: Transaction, row: EntryRow): void {
+  removeRows(transaction, waitingListTable, row.position);
+  recordChange(transaction, waitingListLeft, { entry: row });
 }
 
 /**
@@ -31,7 +31,7 @@ export function isEvictable(market: Market, id: ItemId): boolean {
     market.items,
     itemWithId(market, id),
   );
-  return listRules.of(market).evictsEntries && (retired === true || market.time >= availableUntil);
+  return waitingListRules.of(market).evictsEntries && (retired === true || market.time >= availableUntil);
 }
 
 /**
@@ -40,14 +40,14 @@ export function isEvictable(market: Market, id: ItemId): boolean {
  */
 export function dropObsoleteEntries(transaction: Transaction): void {
   const { market } = transaction;
-  const { erased, byItem } = indexOf(market, entriesTable);
+  const { erasedEntries: erased, byItem } = indexOf(market, waitingListTable);
   const dropOldest = (rows: EntryRow[], count: number): void => {
-    for (const row of rows.sort(byRank).slice(0, count)) drop(transaction, row);
+    for (const row of rows.sort(byRank).slice(0, count)) removeEntry(transaction, row);
   };
-  if (erased.size > 0) return dropOldest([...erased.values()], listLimits.removalsPerCommand);
-  const excess = rowsOf(market, entriesTable).size - listRules.of(market).entriesBeforeEviction;
+  if (erased.size > 0) return dropOldest([...erased.values()], waitingListLimits.removalsPerCommand);
+  const excess = rowsOf(market, waitingListTable).size - waitingListRules.of(market).entriesBeforeEviction;
   if (excess <= 0) return undefined;
-  const count = Math.min(excess, listLimits.removalsPerCommand);
+  const count = Math.min(excess, waitingListLimits.removalsPerCommand);
   const groups = [...byItem].flatMap(([id, list]) => (isEvictable(market, id) ? [...list.values()] : []));
   return dropOldest(
     groups.flatMap((group) => group.slice(0, count)),
@@ -58,24 +58,25 @@ export function dropObsoleteEntries(transaction: Transaction): void {
 /** Subtracts the units of a new order from its customer's waiting-list entries for the same items. */
 export const endBoughtEntries = {
   refusals: [],
-  changes: [listLeft, listChanged],
+  changes: [waitingListLeft, waitingListChanged],
   decide(transaction, request, decide) {
     const { market, orders } = transaction;
     const before = orders.length;
     const decision = decide(request);
     const order = orders[before];
     if (order?.customer === undefined || order.side !== "buy") return decision;
-    if (!listRules.of(market).ordersEndEntries || rowsOf(market, entriesTable).size === 0) return decision;
-    for (const row of [...entriesOf(market, order.customer)]) {
+    if (!waitingListRules.of(market).ordersEndEntries || rowsOf(market, waitingListTable).size === 0)
+      return decision;
+    for (const row of [...entriesOfCustomer(market, order.customer)]) {
       const bought = order.lines.reduce(
         (sum, { id, quantity }) => (id === row.item ? sum + quantity : sum),
         0,
       );
-      if (bought >= row.quantity) drop(transaction, row);
+      if (bought >= row.quantity) removeEntry(transaction, row);
       else if (bought > 0) {
         const entry = { ...row, quantity: row.quantity - bought };
-        putRow(transaction, entriesTable, entry);
-        recordChange(transaction, listChanged, { entry });
+        putRow(transaction, waitingListTable, entry);
+        recordChange(transaction, waitingListChanged, { entry });
       }
     }
     return decision;
@@ -95,21 +96,21 @@ export const removeEntries = command({
   code: 153,
   since: integritySince,
   from: "client",
-  body: { name: listFilter.name, customer: listFilter.customer },
+  body: { name: entryFilter.name, customer: entryFilter.customer },
   loads: nothing,
   affects: noItems,
   work: workPerTurn,
   replies: [removedReply],
   refusals: [unknownItem],
-  changes: [listLeft],
+  changes: [waitingListLeft],
   decide(transaction, filter) {
     const { market } = transaction;
     const { name } = filter;
     if (name !== undefined && resolveItem(market, { kind: "name", name }) === undefined)
       return { reason: "item-not-found", item: name } as const;
     const rows = selectEntries(market, { ...filter, after: 0, limit: Number.POSITIVE_INFINITY });
-    const removed = Math.min(rows.length, listLimits.removalsPerCommand);
-    for (const row of rows.slice(0, removed)) drop(transaction, row);
+    const removed = Math.min(rows.length, waitingListLimits.removalsPerCommand);
+    for (const row of rows.slice(0, removed)) removeEntry(transaction, row);
     return { kind: "entries-removed", removed, remaining: rows.length - removed } as const;
   },
   describe: ({ name }) => `remove waiting list entries${name === undefined ? "" : ` for ${name}`}`,

@@ -44,12 +44,12 @@ const entryChange = <const Kind extends string>(kind: Kind, code: number, status
     show: ({ entry }) => ({ number: entry.position, details: `"entry":${renderEntry(entry, status)}` }),
   });
 
-export const listJoined = entryChange("waiting-list-joined", 110, "waiting");
-export const listChanged = {
+export const waitingListJoined = entryChange("waiting-list-joined", 110, "waiting");
+export const waitingListChanged = {
   ...entryChange("waiting-list-changed", 152, "waiting"),
   followsStockRelease: true,
 } as const;
-export const listLeft = entryChange("waiting-list-left", 111, "left");
+export const waitingListLeft = entryChange("waiting-list-left", 111, "left");
 export const holdOffered = { ...holdChange("hold-offered", 112, 1), followsStockRelease: true } as const;
 
 const nameOf = ({ name }: { readonly name: string }): string => name;

@@ -5,7 +5,7 @@ import { holdRequestLimits } from "../holds/requests.ts";
 
 export const offerSecondsByDefault = 3_600;
 
-export const listSettings = {
+export const waitingListSettings = {
   offerSeconds: {
     flag: "offer-seconds",
     ...integer(

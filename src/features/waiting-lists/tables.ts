@@ -20,7 +20,7 @@ import {
 import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
 import { holdRequestLimits } from "../holds/requests.ts";
 
-export const listLimits = {
+export const waitingListLimits = {
   entries: 100_000,
   perCustomer: 50,
   quantity: 100,
@@ -28,14 +28,14 @@ export const listLimits = {
   removalsPerCommand: 1_000,
 } as const;
 
-export const listRules = ruleSet(
+export const waitingListRules = ruleSet(
   {
     /** Whether buying an item removes or reduces the customer's waiting-list entry for it. */
     ordersEndEntries: false,
     /** Whether waiting-list entries for items that are no longer sold may be evicted to make room for new entries. */
     evictsEntries: false,
     /** Above this number of entries, each tick evicts entries for items that are no longer sold. */
-    entriesBeforeEviction: listLimits.entries - listLimits.removalsPerCommand,
+    entriesBeforeEviction: waitingListLimits.entries - waitingListLimits.removalsPerCommand,
     offersWaitForImports: false,
     offersStoreEntries: false,
     /** Whether a customer's place in line also counts entries for other items that need the same stock. */
@@ -62,7 +62,7 @@ export const entryFields = {
   item: existingItemId,
   /** The item's name when the entry was created. */
   name: itemName,
-  quantity: integer(1, listLimits.quantity, "a quantity"),
+  quantity: integer(1, waitingListLimits.quantity, "a quantity"),
   /** How long the entry's offer lasts. */
   ticks: integer(1, holdRequestLimits.ticksMax, "an offer's length"),
   /** Set if the entry was created with a buyer's token, so that the limits for buyers apply. */
@@ -85,16 +85,21 @@ export const rankOf = ({ rank, position }: EntryRow): Position => rank ?? positi
 export const byRank = (a: EntryRow, b: EntryRow): number => rankOf(a) - rankOf(b);
 
 /** Counts the entries with at most this rank. `entries` must be sorted by rank. */
-export const countThrough = (entries: readonly EntryRow[], rank: number): number =>
+export const countEntriesUpToRank = (entries: readonly EntryRow[], rank: number): number =>
   firstIndexWhere(0, entries.length, (i) => rankOf(entries[i] as EntryRow) > rank);
 
 /**
  * Adds an entry to the group with this key, or removes it. Each group stays sorted by rank, and empty groups are
  * deleted.
  */
-function regroup<Key>(groups: Map<Key, EntryRow[]>, key: Key, row: EntryRow, isAdded: boolean): void {
+function addOrRemoveInGroup<Key>(
+  groups: Map<Key, EntryRow[]>,
+  key: Key,
+  row: EntryRow,
+  isAdded: boolean,
+): void {
   const group = groups.get(key) ?? [];
-  const through = countThrough(group, rankOf(row));
+  const through = countEntriesUpToRank(group, rankOf(row));
   if (isAdded) group.splice(through, 0, row);
   else group.splice(through - 1, 1);
   if (group.length > 0) groups.set(key, group);
@@ -112,35 +117,35 @@ class EntryIndex implements TableIndex<EntryRow> {
   /** The entries, grouped by normalised customer name. */
   readonly byCustomer = new Map<string, EntryRow[]>();
   /** The entries whose customer was erased, keyed by position. They are in none of the other maps. */
-  readonly erased = new Map<number, EntryRow>();
+  readonly erasedEntries = new Map<number, EntryRow>();
   /** A lower bound on the duration of any entry's offer. It is reset only when all lists are empty. */
-  shortestTicks = Number.POSITIVE_INFINITY;
+  shortestOfferTicks = Number.POSITIVE_INFINITY;
 
   constructor(rows: readonly EntryRow[]) {
     for (const row of rows) this.replace(undefined, row);
   }
 
   replace(before: EntryRow | undefined, after: EntryRow | undefined): void {
-    if (before !== undefined) this.#change(before, false);
-    if (after !== undefined) this.#change(after, true);
-    const shortest = Math.min(this.shortestTicks, after?.ticks ?? this.shortestTicks);
-    this.shortestTicks = this.byId.size === 0 ? Number.POSITIVE_INFINITY : shortest;
+    if (before !== undefined) this.#addOrRemove(before, false);
+    if (after !== undefined) this.#addOrRemove(after, true);
+    const shortest = Math.min(this.shortestOfferTicks, after?.ticks ?? this.shortestOfferTicks);
+    this.shortestOfferTicks = this.byId.size === 0 ? Number.POSITIVE_INFINITY : shortest;
   }
 
-  #change(row: EntryRow, isAdded: boolean): void {
+  #addOrRemove(row: EntryRow, isAdded: boolean): void {
     const { customer, item, hold, position, quantity } = row;
     if (customer === undefined)
-      return void (isAdded ? this.erased.set(position, row) : this.erased.delete(position));
+      return void (isAdded ? this.erasedEntries.set(position, row) : this.erasedEntries.delete(position));
     if (isAdded) this.byId.set(formatHash(hold), row);
     else this.byId.delete(formatHash(hold));
-    regroup(this.byCustomer, customerKey(customer), row, isAdded);
+    addOrRemoveInGroup(this.byCustomer, customerKey(customer), row, isAdded);
     const groups = this.byItem.get(item) ?? new Map<number, EntryRow[]>();
-    regroup(groups, quantity, row, isAdded);
+    addOrRemoveInGroup(groups, quantity, row, isAdded);
     return void (groups.size > 0 ? this.byItem.set(item, groups) : this.byItem.delete(item));
   }
 }
 
-export const entriesTable = table({
+export const waitingListTable = table({
   name: "waiting_list",
   since: salesSince,
   code: 110,

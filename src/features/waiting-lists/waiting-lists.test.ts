@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
+import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
 import { goods, inSession, openShop, tick } from "../../app/fixture.test-support.ts";
 import { schema } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
 import { rowsOf } from "../../market/state/market.ts";
 import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
 import { holdsTable } from "../holds/tables.ts";
-import { entriesTable } from "./tables.ts";
+import { waitingListTable } from "./tables.ts";
 
 const byId = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
 
-function soldOut(rules = integritySince) {
+function soldOutShop(rules = integritySince) {
   const { restock: _, ...definition } = goods;
   const items = Array.from({ length: 51 }, (_, i) => ({ name: `item-${i + 1}`, priceMinor: 5, quantity: 0 }));
   const shop = openShop({ ...definition, items }, rules);
@@ -27,7 +27,7 @@ function soldOut(rules = integritySince) {
       ticks: 9,
       hold: [sequence, 0, 0, 0],
     });
-  return { shop, id, join, entries: () => rowsOf(shop.market, entriesTable).all() };
+  return { shop, id, join, entries: () => rowsOf(shop.market, waitingListTable).all() };
 }
 
 for (const [rules, price] of [
@@ -35,7 +35,7 @@ for (const [rules, price] of [
   [integritySince, 70],
 ])
   test(`under rules version ${rules}, an import that adds units and then raises the price from 5 to 70 leads to a waiting-list offer at ${price}`, () => {
-    const { shop, id, join } = soldOut(rules);
+    const { shop, id, join } = soldOutShop(rules);
     shop.run([
       {
         kind: "add-item",
@@ -46,8 +46,8 @@ for (const [rules, price] of [
     join(52, "bob");
     const offer = { kind: "make-offers", items: [itemId(52)] } as const;
     shop.run([
-      importPart(id(), 0, [{ kind: "edit-item", item: byId(2), delta: 1, supplied: 0 }]),
-      importPart(id(), 1, [{ kind: "edit-item", item: byId(52), priceMinor: 70 }]),
+      stageImportCommand(id(), 0, [{ kind: "edit-item", item: byId(2), delta: 1, supplied: 0 }]),
+      stageImportCommand(id(), 1, [{ kind: "edit-item", item: byId(52), priceMinor: 70 }]),
       { kind: "commit-import", id: id(), import: [1, 2, 3, 4], parts: 2 },
     ]);
     shop.run([{ kind: "apply-import" }, offer, { kind: "apply-import" }, offer]);
@@ -60,7 +60,7 @@ for (const [rules, price] of [
   });
 
 test("waiting-list entries for items that are no longer sold are evicted only when room is needed for new entries", () => {
-  const { shop, id, join, entries } = soldOut();
+  const { shop, id, join, entries } = soldOutShop();
   const firstItems = () =>
     entries()
       .slice(0, 3)
@@ -86,7 +86,7 @@ test("waiting-list entries for items that are no longer sold are evicted only wh
 });
 
 test("writing off an offer that was made under rules version 8 gives the customer their waiting-list place back", () => {
-  const { shop, id, join, entries } = soldOut(salesSince);
+  const { shop, id, join, entries } = soldOutShop(salesSince);
   join(1, "ann");
   const { position, hold } = entries()[0] ?? assert.fail();
   shop.run([
@@ -99,7 +99,7 @@ test("writing off an offer that was made under rules version 8 gives the custome
 
 test("an erased customer whose offer is written off does not return to the waiting list, whichever happens first", () => {
   for (const isErasedFirst of [true, false]) {
-    const { shop, id, join, entries } = soldOut();
+    const { shop, id, join, entries } = soldOutShop();
     join(1, "ann");
     const { hold } = entries()[0] ?? assert.fail();
     shop.run([{ kind: "edit-item", id: id(), item: byId(1), delta: 1 }]);
@@ -111,7 +111,7 @@ test("an erased customer whose offer is written off does not return to the waiti
 });
 
 test("when a customer is erased, their offer is released and goes to the next waiting customer at once", () => {
-  const { shop, id, join } = soldOut();
+  const { shop, id, join } = soldOutShop();
   shop.runOne({ kind: "adopt-rules", version: correctionsSince });
   for (const customer of ["ann", "bob"]) join(1, customer);
   shop.run([{ kind: "edit-item", id: id(), item: byId(1), delta: 1 }]);
@@ -123,7 +123,7 @@ test("when a customer is erased, their offer is released and goes to the next wa
 });
 
 test("repeating an erasure removes the customer from journal rows that a write-off added after the first search", () => {
-  const { shop, id, join, entries } = soldOut();
+  const { shop, id, join, entries } = soldOutShop();
   const search = () =>
     shop.journal.filter((row) => JSON.stringify(row).includes('"ann"')).map((row) => row.position);
   const erase = () => ({ kind: "forget-customer", customer: "ann", orders: [], changes: search() }) as const;
@@ -138,7 +138,7 @@ test("repeating an erasure removes the customer from journal rows that a write-o
 });
 
 test("a notice for `status` and `doctor` is reported while waiting-list offers are paused", () => {
-  const { shop, id } = soldOut();
+  const { shop, id } = soldOutShop();
   const notesAfter = (isPaused: boolean) => {
     shop.runOne({ kind: "set-offers", id: id(), isPaused });
     return schema.features.flatMap((feature) => feature.paused?.(shop.market) ?? []);

@@ -13,9 +13,9 @@ import type { ReleaseOptions } from "../holds/rules.ts";
 import { type HoldRow, partialTick } from "../holds/tables.ts";
 import { setOrderTexts } from "../orders/place-order.ts";
 import { areOffersPaused } from "./pause.ts";
-import { entriesOf } from "./queries.ts";
-import { listJoined } from "./replies.ts";
-import { type EntryRow, entriesTable, listLimits } from "./tables.ts";
+import { entriesOfCustomer } from "./queries.ts";
+import { waitingListJoined } from "./replies.ts";
+import { type EntryRow, waitingListLimits, waitingListTable } from "./tables.ts";
 
 /** Reconstructs the waiting-list entry of an offer that was made under rules version 8, which did not store it. */
 function inferredEntry({ position, at, lines, expires, tick }: HoldRow) {
@@ -25,24 +25,25 @@ function inferredEntry({ position, at, lines, expires, tick }: HoldRow) {
     rank: position,
     at,
     item: id,
-    quantity: Math.min(quantity, listLimits.quantity),
+    quantity: Math.min(quantity, waitingListLimits.quantity),
     ticks,
     isBuyer: false,
   };
 }
 
-function requeue(transaction: Transaction, offer: HoldRow): void {
+function returnToWaitingList(transaction: Transaction, offer: HoldRow): void {
   const { market } = transaction;
   const { customer, hold } = offer;
   const former = offer.marks?.entry ?? inferredEntry(offer);
-  if (customer === undefined || entriesOf(market, customer).some(({ item }) => item === former.item)) return;
+  if (customer === undefined || entriesOfCustomer(market, customer).some(({ item }) => item === former.item))
+    return;
   const { name } = itemWithId(market, former.item);
   const entry: Mutable<EntryRow> = { ...former, hold, name, position: market.position };
   // The new id is a hash that includes the old id, so it is equally hard to guess.
-  entry.hold = entriesTable.hash(entry);
+  entry.hold = waitingListTable.hash(entry);
   setOrderTexts(entry, offer);
-  putRow(transaction, entriesTable, entry);
-  recordChange(transaction, listJoined, { entry });
+  putRow(transaction, waitingListTable, entry);
+  recordChange(transaction, waitingListJoined, { entry });
 }
 
 /**
@@ -51,9 +52,9 @@ function requeue(transaction: Transaction, offer: HoldRow): void {
  */
 export const requeueWithdrawnOffer: Policy<AnyCommand & ReleaseOptions> = {
   refusals: [],
-  changes: [listJoined],
+  changes: [waitingListJoined],
   decide: (transaction, request, decide) =>
     request.writeOff || (request.kind === "release-holds" && areOffersPaused(transaction.market))
-      ? decide({ ...request, onOfferWithdrawn: (offer) => requeue(transaction, offer) })
+      ? decide({ ...request, onOfferWithdrawn: (offer) => returnToWaitingList(transaction, offer) })
       : decide(request),
 };

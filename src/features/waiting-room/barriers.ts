@@ -11,9 +11,9 @@ import { ticks as asTicks } from "../../lib/units.ts";
 import { ruleSet } from "../../market/rules.ts";
 import type { Market } from "../../market/state/market.ts";
 import { correctionsSince } from "../../market/versions.ts";
-import { type Census, rankAt, waitingAhead } from "./census.ts";
-import { stockOf } from "./stock.ts";
-import { type Barrier, type SaleRow, saleLimits, thresholdOf } from "./tables.ts";
+import { type Census, countWaitingAhead, rankWithBuyersAhead } from "./census.ts";
+import { saleStockOf } from "./stock.ts";
+import { admissionThresholdOf, type Barrier, type SaleRow, saleLimits } from "./tables.ts";
 
 export const barrierRules = ruleSet(
   {
@@ -37,14 +37,15 @@ export const barrierRules = ruleSet(
  * Returns the longest polling interval, in seconds, that is allowed without a barrier. A buyer who learns this late of
  * their admission still has most of its time left.
  */
-export const shortPauseMax = ({ admissionSeconds }: SaleRow): number => Math.min(30, admissionSeconds / 4);
+export const maxPollSecondsWithoutBarrier = ({ admissionSeconds }: SaleRow): number =>
+  Math.min(30, admissionSeconds / 4);
 
 /** Returns the lowest rank that a barrier blocks from admission at this tick, or infinity if no barrier is in force. */
 export const lowestBlockedRank = ({ barriers }: SaleRow, ticks: number): number =>
   barriers?.find(({ until }) => until > ticks)?.rank ?? Number.POSITIVE_INFINITY;
 
 /** Returns the first tick at which the sale's barriers allow a buyer of this rank to be admitted. */
-export const barredUntil = ({ barriers }: SaleRow, rank: number): number =>
+export const firstAdmissibleTick = ({ barriers }: SaleRow, rank: number): number =>
   barriers?.findLast((barrier) => barrier.rank <= rank)?.until ?? 0;
 
 /** Adds barriers to the sale. Drops those that have expired, and those that another one implies. */
@@ -75,19 +76,19 @@ export function planBarriers(
   const frontends = Math.max(1, sale.frontends.length);
   // Before the sale opens, one barrier applies to everybody. Otherwise the polling interval would reveal a buyer's
   // lottery number.
-  const isEarly = market.time < sale.opensAt && thresholdOf(sale) === 0;
+  const isEarly = market.time < sale.opensAt && admissionThresholdOf(sale) === 0;
   const pollsPerTick = frontends * (isEarly ? rules.earlyPollsPerTick : rules.farPollsPerTick);
-  const waiting = waitingAhead(census, threshold, Number.MAX_SAFE_INTEGER);
+  const waiting = countWaitingAhead(census, threshold, Number.MAX_SAFE_INTEGER);
   const longest = Math.min(rules.barrierTicksMax, waiting / pollsPerTick);
-  const { available, held } = stockOf(market, sale);
+  const { available, held } = saleStockOf(market, sale);
   const planned: Barrier[] = [];
   for (let ahead = every; ahead <= longest; ahead += every) {
     const unbarred = Math.min(
       rules.unbarredPerUnit * (available + held) + rules.unbarredPerTick * frontends * ahead,
       saleLimits.admittedPerTick * ahead,
     );
-    const rank = isEarly ? 0 : rankAt(census, threshold, Math.ceil(unbarred));
-    if (rank !== undefined && ahead > shortPauseMax(sale))
+    const rank = isEarly ? 0 : rankWithBuyersAhead(census, threshold, Math.ceil(unbarred));
+    if (rank !== undefined && ahead > maxPollSecondsWithoutBarrier(sale))
       planned.push({ rank, until: asTicks(market.ticks + ahead) });
   }
   return isEarly ? planned.slice(-1) : planned;

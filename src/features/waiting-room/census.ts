@@ -10,53 +10,53 @@ import { rankedBits } from "./admission.ts";
  * Maximum numbers of ranks that a census lists: of admitted buyers, of waiting buyers, and in the sample of the whole
  * queue.
  */
-const listedMax = { admitted: 10_000, waiting: 4_000, sample: 1_000 } as const;
+const listedRanksMax = { admitted: 10_000, waiting: 4_000, sample: 1_000 } as const;
 
 export const census = record("a census", {
   /** The ranks of the last admitted buyers and of the first waiting ones, in ascending order and without omissions. */
-  near: list(varint(), 0, listedMax.admitted + listedMax.waiting, "a number of ranks"),
+  near: list(varint(), 0, listedRanksMax.admitted + listedRanksMax.waiting, "a number of ranks"),
   /** Whether more buyers wait behind the ranks in `near`. */
   isCut: boolean,
   /**
    * The waiting ranks that are multiples of 2^`level`, ascending. This is a random sample, because a rank's low bits
    * are random.
    */
-  sample: list(varint(), 0, listedMax.sample, "a number of ranks"),
+  sample: list(varint(), 0, listedRanksMax.sample, "a number of ranks"),
   level: integer(0, 53, "a sample's level"),
 });
 export type Census = Described<typeof census>;
 
-const ascending = (ranks: readonly number[]): number[] => Array.from(new Float64Array(ranks).sort());
+const sortedAscending = (ranks: readonly number[]): number[] => Array.from(new Float64Array(ranks).sort());
 
 /** Counts the ranks below the given rank. `ranks` must be sorted in ascending order. */
 export const countBelow = (ranks: readonly number[], rank: number): number =>
   firstIndexWhere(0, ranks.length, (i) => (ranks[i] as number) >= rank);
 
-function sampleOf(waiting: readonly number[], level: number): Pick<Census, "sample" | "level"> {
+function sampleRanks(waiting: readonly number[], level: number): Pick<Census, "sample" | "level"> {
   const mask = (1 << level) - 1;
   const sample = waiting.filter((rank) => (rank & mask) === 0);
-  return sample.length > listedMax.sample && level < rankedBits
-    ? sampleOf(sample, level + 1)
-    : { sample: ascending(sample).slice(0, listedMax.sample), level };
+  return sample.length > listedRanksMax.sample && level < rankedBits
+    ? sampleRanks(sample, level + 1)
+    : { sample: sortedAscending(sample).slice(0, listedRanksMax.sample), level };
 }
 
 /**
  * Selects the few ranks of a long queue that a census needs: all ranks up to `bound`, and all multiples of 2^`level`.
  */
-export interface Selection {
+export interface RankSelection {
   readonly bound: number;
   readonly level: number;
 }
 
-export const everybody: Selection = { bound: Number.POSITIVE_INFINITY, level: 0 };
+export const allRanks: RankSelection = { bound: Number.POSITIVE_INFINITY, level: 0 };
 
 /**
  * Estimates from the last census which ranks the next one needs. If the estimate is too low, the next census lists
  * fewer ranks, but skips none.
  */
-export function selectionAfter(last: Census, threshold: number): Selection {
-  const bound = rankAt(last, threshold, 1.25 * listedMax.waiting);
-  return bound === undefined ? everybody : { bound, level: Math.max(0, last.level - 1) };
+export function nextRankSelection(last: Census, threshold: number): RankSelection {
+  const bound = rankWithBuyersAhead(last, threshold, 1.25 * listedRanksMax.waiting);
+  return bound === undefined ? allRanks : { bound, level: Math.max(0, last.level - 1) };
 }
 
 /**
@@ -66,16 +66,16 @@ export function selectionAfter(last: Census, threshold: number): Selection {
 export function takeCensus(
   ranks: readonly number[],
   threshold: number,
-  { bound, level }: Selection = everybody,
+  { bound, level }: RankSelection = allRanks,
 ): Census {
-  const lowest = ascending(ranks.filter((rank) => rank <= bound));
+  const lowest = sortedAscending(ranks.filter((rank) => rank <= bound));
   const first = countBelow(lowest, threshold);
-  const end = first + listedMax.waiting;
+  const end = first + listedRanksMax.waiting;
   const waiting = ranks.filter((rank) => rank >= threshold);
   return {
-    near: lowest.slice(Math.max(0, first - listedMax.admitted), end),
+    near: lowest.slice(Math.max(0, first - listedRanksMax.admitted), end),
     isCut: Number.isFinite(bound) || lowest.length > end,
-    ...sampleOf(waiting, level),
+    ...sampleRanks(waiting, level),
   };
 }
 
@@ -102,12 +102,12 @@ export function mergeCensuses(parts: readonly Census[], from: number, threshold:
   return {
     near: near.near,
     isCut: near.isCut || Number.isFinite(end),
-    ...sampleOf(sampled, level),
+    ...sampleRanks(sampled, level),
   };
 }
 
 /** Returns the rank that has about `ahead` waiting buyers before it, or undefined if the queue is shorter. */
-export function rankAt(
+export function rankWithBuyersAhead(
   { near, isCut, sample, level }: Census,
   threshold: number,
   ahead: number,
@@ -122,7 +122,7 @@ export function rankAt(
  * Returns how many buyers wait ahead of `rank`. The count is exact near the front of the queue, and estimated from the
  * sample further back.
  */
-export function waitingAhead(
+export function countWaitingAhead(
   { near, isCut, sample, level }: Census,
   threshold: number,
   rank: number,

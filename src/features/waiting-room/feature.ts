@@ -11,7 +11,7 @@
  */
 
 import { constant, list, optional, varint } from "../../lib/codec.ts";
-import { shellWord } from "../../lib/shell-word.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { ticks } from "../../lib/units.ts";
 import { command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -24,34 +24,34 @@ import { foldName } from "../../market/values/names.ts";
 import { unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
 import { partialTick } from "../holds/tables.ts";
-import { defaultsOf } from "../items/item-defaults.ts";
+import { itemDefaultsOf } from "../items/item-defaults.ts";
 import { unknownProduct } from "../items/products.ts";
 import { barrierRules, lowestBlockedRank, withBarriers } from "./barriers.ts";
 import { salesCoveringItem } from "./gate.ts";
-import { nextSteps, step } from "./pace.ts";
-import { issueAdmission, issuedTable } from "./presale.ts";
+import { admissionStep, nextAdmissionSteps } from "./pace.ts";
+import { issueAdmission, issuedAdmissionsTable } from "./presale.ts";
 import { suggestUnitsPerBuyer } from "./proposed-units.ts";
 import { saleQueries } from "./queries.ts";
 import {
-  changeRefusals,
-  creationRefusals,
   noUnitsPerBuyer,
   saleChanged,
+  saleChangeRefusals,
+  saleCreationRefusals,
   saleOpened,
   saleReply,
 } from "./replies.ts";
-import { itemsOf, type UnitsAwaited } from "./stock.ts";
+import { itemsOfSale, type WaitingListDemand } from "./stock.ts";
 import { saleSubcommands } from "./subcommands.ts";
 import {
-  factsOf,
+  admissionThresholdOf,
   findSale,
   isPaused,
   pacing,
+  publicSaleFields,
   type SaleRow,
-  saleFacts,
   saleLimits,
   salesTable,
-  thresholdOf,
+  toPublicSale,
   unitsPerBuyer,
   usedAdmissionsTable,
 } from "./tables.ts";
@@ -59,7 +59,7 @@ import {
 const commandDefaults = { since: salesSince, loads: nothing, affects: noItems } as const;
 
 function replyWithSale(market: Market, sale: SaleRow) {
-  return { kind: "sale", sale: factsOf(market, sale), time: market.time } as const;
+  return { kind: "sale", sale: toPublicSale(market, sale), time: market.time } as const;
 }
 
 function storeSale(transaction: Transaction, sale: SaleRow): ReturnType<typeof replyWithSale> {
@@ -91,7 +91,7 @@ function findOverlappingSale(
   for (const other of used.size === 0
     ? []
     : rowsOf(market, salesTable).all(({ state }) => state !== "ended")) {
-    const user = itemsOf(market, other).find(({ links }) => links?.uses?.some(({ id }) => used.has(id)));
+    const user = itemsOfSale(market, other).find(({ links }) => links?.uses?.some(({ id }) => used.has(id)));
     if (user !== undefined) return { sale: other.name, name: user.name };
   }
   return undefined;
@@ -107,21 +107,21 @@ const createCommand = command({
   },
   from: "client",
   body: {
-    name: saleFacts.name,
+    name: publicSaleFields.name,
     items: list(itemName, 0, saleLimits.items, "a number of items"),
-    products: saleFacts.products,
+    products: publicSaleFields.products,
     /** If absent, the sale opens immediately. */
     opensAt: optional(1, varint()),
-    admissionSeconds: saleFacts.admissionSeconds,
+    admissionSeconds: publicSaleFields.admissionSeconds,
     presale: optional(2, constant(true)),
     unitsPerBuyer: optional(4, unitsPerBuyer),
     pacing: optional(8, pacing),
-    nonce: outsideBody(saleFacts.nonce),
-    seedHash: outsideBody(saleFacts.seedHash),
+    nonce: outsideBody(publicSaleFields.nonce),
+    seedHash: outsideBody(publicSaleFields.seedHash),
   },
   work: workPerTurn,
   replies: [saleReply],
-  refusals: [...creationRefusals, noUnitsPerBuyer, unknownItem, unknownProduct],
+  refusals: [...saleCreationRefusals, noUnitsPerBuyer, unknownItem, unknownProduct],
   changes: [saleChanged],
   decide(transaction, { name, admissionSeconds, nonce, seedHash, ...request }) {
     const { market } = transaction;
@@ -144,9 +144,9 @@ const createCommand = command({
       items: Array.from(found, (item) => ({ id: item.id, name: item.name })),
       products: [...products],
     };
-    const overlap = findOverlappingSale(market, itemsOf(market, goods));
+    const overlap = findOverlappingSale(market, itemsOfSale(market, goods));
     if (overlap !== undefined) return { reason: "sale-overlaps", ...overlap } as const;
-    const { saleUnitsPerBuyer } = defaultsOf(market);
+    const { saleUnitsPerBuyer } = itemDefaultsOf(market);
     const units =
       request.unitsPerBuyer ?? (saleUnitsPerBuyer && suggestUnitsPerBuyer(market, goods, saleUnitsPerBuyer));
     if (request.pacing === "scarcest" && !units) return { reason: "no-units-per-buyer", sale: name } as const;
@@ -187,10 +187,10 @@ const changeCommand = command({
   kind: "change-sale",
   code: 101,
   from: "client",
-  body: { name: saleFacts.name, state: saleFacts.state },
+  body: { name: publicSaleFields.name, state: publicSaleFields.state },
   work: workPerTurn,
   replies: [saleReply],
-  refusals: changeRefusals,
+  refusals: saleChangeRefusals,
   changes: [saleChanged],
   decide(transaction, { name, state }) {
     const { market } = transaction;
@@ -199,8 +199,8 @@ const changeCommand = command({
     if (sale.state === state) return replyWithSale(market, sale);
     if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
     if (state !== "ended") return storeSale(transaction, { ...sale, state });
-    const facts = factsOf(market, sale);
-    if (sale.issued) removeRows(transaction, issuedTable, sale.id);
+    const facts = toPublicSale(market, sale);
+    if (sale.issued) removeRows(transaction, issuedAdmissionsTable, sale.id);
     if (facts.buyers > 0) removeRows(transaction, usedAdmissionsTable, sale.id);
     return storeSale(transaction, { ...facts, state, waves: [], hasQueue: false, frontends: [] });
   },
@@ -211,16 +211,16 @@ const changeCommand = command({
  * Changes the opening time of a sale that has not opened yet. Buyers keep their places, because a ticket from before
  * the opening depends only on the sale's nonce and the customer.
  */
-const reschedule = command({
+const rescheduleCommand = command({
   ...commandDefaults,
   kind: "reschedule-sale",
   code: 131,
   since: integritySince,
   from: "client",
-  body: { name: saleFacts.name, opensAt: saleFacts.opensAt },
+  body: { name: publicSaleFields.name, opensAt: publicSaleFields.opensAt },
   work: unknownLinesWork,
   replies: [saleReply],
-  refusals: [...changeRefusals, saleOpened],
+  refusals: [...saleChangeRefusals, saleOpened],
   changes: [saleChanged],
   decide(transaction, { name, opensAt }) {
     const { market } = transaction;
@@ -235,16 +235,16 @@ const reschedule = command({
   describe: ({ name, opensAt }) => `open sale ${name} at ${opensAt}`,
 });
 
-const changePacing = command({
+const changePacingCommand = command({
   ...commandDefaults,
   kind: "pace-sale",
   code: 235,
   since: correctionsSince,
   from: "client",
-  body: { name: saleFacts.name, pacing },
+  body: { name: publicSaleFields.name, pacing },
   work: unknownLinesWork,
   replies: [saleReply],
-  refusals: [...changeRefusals, noUnitsPerBuyer],
+  refusals: [...saleChangeRefusals, noUnitsPerBuyer],
   changes: [saleChanged],
   decide(transaction, request) {
     const sale = findSale(transaction.market, request.name);
@@ -261,7 +261,7 @@ const changePacing = command({
  * The command with which the leader admits more buyers to its sales. The leader computed each step from an earlier
  * state, so `decide` checks it again.
  */
-const admit = (unitsAwaited: UnitsAwaited) =>
+const admitCommand = (unitsAwaited: WaitingListDemand) =>
   command({
     ...commandDefaults,
     kind: "admit",
@@ -269,9 +269,9 @@ const admit = (unitsAwaited: UnitsAwaited) =>
     since: ({ steps }) =>
       steps.some(({ barriers }) => barriers !== undefined) ? correctionsSince : salesSince,
     from: "leader",
-    body: { steps: list(step, 1, saleLimits.running, "a number of sales") },
+    body: { steps: list(admissionStep, 1, saleLimits.running, "a number of sales") },
     propose(market) {
-      const steps = nextSteps(market, unitsAwaited);
+      const steps = nextAdmissionSteps(market, unitsAwaited);
       return steps.length === 0 ? undefined : { steps };
     },
     work: ({ steps }) => unknownLinesWork * steps.length,
@@ -285,7 +285,7 @@ const admit = (unitsAwaited: UnitsAwaited) =>
         if (sale === undefined || sale.state === "ended") continue;
         const isAdmitting = sale.state === "running" && market.time >= sale.opensAt;
         const rises =
-          isAdmitting && below > thresholdOf(sale) && below <= lowestBlockedRank(sale, market.ticks);
+          isAdmitting && below > admissionThresholdOf(sale) && below <= lowestBlockedRank(sale, market.ticks);
         const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
         // Keep the last expired wave of admissions, because it shows which ranks have missed their turn.
         const first = Math.max(
@@ -321,12 +321,19 @@ const admit = (unitsAwaited: UnitsAwaited) =>
  * Creates the waiting-room feature. `unitsAwaited` is passed in, because it comes from the waiting lists, which import
  * this feature.
  */
-export const waitingRoom = (unitsAwaited: UnitsAwaited) =>
+export const waitingRoom = (unitsAwaited: WaitingListDemand) =>
   ({
     name: "sales",
     rules: barrierRules,
-    tables: [salesTable, usedAdmissionsTable, issuedTable],
-    commands: [createCommand, changeCommand, admit(unitsAwaited), reschedule, issueAdmission, changePacing],
+    tables: [salesTable, usedAdmissionsTable, issuedAdmissionsTable],
+    commands: [
+      createCommand,
+      changeCommand,
+      admitCommand(unitsAwaited),
+      rescheduleCommand,
+      issueAdmission,
+      changePacingCommand,
+    ],
     queries: saleQueries,
     subcommands: saleSubcommands,
     paused: (market) =>
@@ -336,6 +343,6 @@ export const waitingRoom = (unitsAwaited: UnitsAwaited) =>
           ...(state === "paused" && { severity: "notice" as const }),
           title: `The sale ${name} is paused`,
           meaning: `${state === "suspended" ? "A restore has paused it. " : ""}No further buyers are admitted.`,
-          advice: `Run \`bazaar sale resume ${shellWord(name)}\`, or \`bazaar sale end ${shellWord(name)}\`.`,
+          advice: `Run \`bazaar sale resume ${quoteForShell(name)}\`, or \`bazaar sale end ${quoteForShell(name)}\`.`,
         })),
   }) as const satisfies Feature;

@@ -9,19 +9,19 @@ import { refusal } from "../../market/state/reply.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { outOfRange, quantityRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
-import { keysTable } from "../access/tables.ts";
+import { apiKeysTable } from "../access/tables.ts";
 import { holdRules } from "../holds/requests.ts";
 import { type HoldRow, holdsTable } from "../holds/tables.ts";
-import { type TakenLine, type Taking, takenLines, takingPolicies } from "../holds/taken-lines.ts";
+import { policiesForTakenUnits, type TakenLine, takenLines, type UnitsToTake } from "../holds/taken-lines.ts";
 import type { Admission } from "../orders/admission.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
-import { isIssued, issuedTable } from "./presale.ts";
-import { lineOf, unitsOfSale } from "./sale-units.ts";
+import { isPresaleAdmission, issuedAdmissionsTable } from "./presale.ts";
+import { countSaleUnits, lineForItem } from "./sale-units.ts";
 import {
   admissionStatusOf,
   isPaused,
+  publicSaleFields,
   type SaleRow,
-  saleFacts,
   saleLimits,
   saleOfItem,
   salesTable,
@@ -31,14 +31,14 @@ import {
 const notAdmitted = refusal(
   "not-admitted",
   100,
-  { sale: saleFacts.name, why: choice(["no-ticket", "other-customer", "waiting", "missed", "used"]) },
+  { sale: publicSaleFields.name, why: choice(["no-ticket", "other-customer", "waiting", "missed", "used"]) },
   ({ sale, why }) => `${sale}, ${why}`,
 );
 
 const admissionLimit = refusal(
   "admission-limit",
   234,
-  { sale: saleFacts.name, ...quantityRefusalFields },
+  { sale: publicSaleFields.name, ...quantityRefusalFields },
   ({ sale, requested, available }) => `${sale}, ${requested} of ${available}`,
 );
 
@@ -49,7 +49,7 @@ export function salesCoveringItem(market: Market, item: Item): readonly SaleRow[
 }
 
 /** Whether the item's free units are reserved for a sale's queue, because that sale is paused or has waiting buyers. */
-export function isQueuedFor(market: Market, item: Item): boolean {
+export function isReservedForSaleQueue(market: Market, item: Item): boolean {
   return salesCoveringItem(market, item).some((sale) => isPaused(sale) || sale.hasQueue);
 }
 
@@ -65,9 +65,9 @@ export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Ite
 }
 
 /** If the command has created or changed a hold, records in that hold which sales it took units from. */
-function markHold<Decision extends object>(
+function storeSaleMarks<Decision extends object>(
   transaction: Transaction,
-  { lines }: Taking,
+  { lines }: UnitsToTake,
   decision: Decision,
 ): Decision {
   if (!("hold" in decision)) return decision;
@@ -80,32 +80,34 @@ function markHold<Decision extends object>(
   return decision;
 }
 
-const unitsTaken = (market: Market, sale: SaleRow, lines: readonly TakenLine[]): number =>
-  unitsOfSale(
+const saleUnitsInLines = (market: Market, sale: SaleRow, lines: readonly TakenLine[]): number =>
+  countSaleUnits(
     market,
     sale,
-    lines.map(({ item, quantity }) => lineOf(item, quantity)),
+    lines.map(({ item, quantity }) => lineForItem(item, quantity)),
   );
 
 /**
  * Counts the sale's units in the request, minus those that an exchange returns. Returned lines count with their
  * original components.
  */
-const netUnits = (market: Market, sale: SaleRow, { requested, exchange }: Taking): number =>
-  unitsTaken(market, sale, takenLines(market, requested)) -
-  unitsOfSale(market, sale, exchange?.returned ?? []);
+const netSaleUnitsRequested = (market: Market, sale: SaleRow, { requested, exchange }: UnitsToTake): number =>
+  saleUnitsInLines(market, sale, takenLines(market, requested)) -
+  countSaleUnits(market, sale, exchange?.returned ?? []);
 
 /** Counts the units of this sale that the hold being changed already has. */
-const heldUnits = (market: Market, sale: SaleRow, { hold }: Taking): number =>
-  unitsOfSale(
+const saleUnitsAlreadyHeld = (market: Market, sale: SaleRow, { hold }: UnitsToTake): number =>
+  countSaleUnits(
     market,
     sale,
-    hold?.lines.map(({ id, quantity }) => lineOf(itemWithId(market, id), quantity)) ?? [],
+    hold?.lines.map(({ id, quantity }) => lineForItem(itemWithId(market, id), quantity)) ?? [],
   );
 
 function isAdministrator({ market, actor }: Transaction): boolean {
   if (actor?.key === undefined || actor.buyer !== undefined) return false;
-  return actor.key.id === 0 || rowsOf(market, keysTable).get(actor.key.id)?.scopes.includes("admin") === true;
+  return (
+    actor.key.id === 0 || rowsOf(market, apiKeysTable).get(actor.key.id)?.scopes.includes("admin") === true
+  );
 }
 
 /**
@@ -113,8 +115,8 @@ function isAdministrator({ market, actor }: Transaction): boolean {
  * customer last used an admission, and whether that use invalidates the ticket.
  */
 function admissionStateOf(market: Market, sale: SaleRow, admission: Admission) {
-  if (isIssued(sale, admission)) {
-    const { expires = 0, position } = rowsOf(market, issuedTable).get(sale.id, admission.lot) ?? {};
+  if (isPresaleAdmission(sale, admission)) {
+    const { expires = 0, position } = rowsOf(market, issuedAdmissionsTable).get(sale.id, admission.lot) ?? {};
     const standing = expires > market.ticks ? expires - market.ticks : ("missed" as const);
     return { standing, position, isUsed: position !== undefined };
   }
@@ -134,7 +136,7 @@ function admissionStateOf(market: Market, sale: SaleRow, admission: Admission) {
 function admissionVerdict(
   market: Market,
   sale: SaleRow,
-  { admission, customer, hold }: Taking,
+  { admission, customer, hold }: UnitsToTake,
   grows: boolean,
 ): ValueOf<typeof notAdmitted>["why"] | "admitted" | "kept" {
   if (admission === undefined || !equalHash(admission.sale, sale.nonce)) return "no-ticket";
@@ -154,17 +156,17 @@ export const {
   making: saleAdmission,
   changing: saleAdmissionOnChange,
   exchanging: saleAdmissionOnExchange,
-} = takingPolicies<typeof notAdmitted | typeof admissionLimit | typeof outOfRange>({
+} = policiesForTakenUnits<typeof notAdmitted | typeof admissionLimit | typeof outOfRange>({
   refusals: [notAdmitted, admissionLimit, outOfRange],
   applies: (market) => indexOf(market, salesTable).byName.size > 0,
   decide(transaction, taking, decide) {
     const { market } = transaction;
-    if (isAdministrator(transaction)) return markHold(transaction, taking, decide());
+    if (isAdministrator(transaction)) return storeSaleMarks(transaction, taking, decide());
     let spent: SaleRow | undefined;
     for (const sale of new Set(taking.lines.flatMap(({ item }) => salesCoveringItem(market, item)))) {
-      const requested = netUnits(market, sale, taking);
+      const requested = netSaleUnitsRequested(market, sale, taking);
       if (taking.exchange !== undefined && requested <= 0) continue;
-      const grows = requested > heldUnits(market, sale, taking);
+      const grows = requested > saleUnitsAlreadyHeld(market, sale, taking);
       // With the pacing `scarcest`, units of every item are reserved for admitted buyers, so swapping items counts as
       // growing the hold.
       const why = admissionVerdict(market, sale, taking, grows || sale.pacing === "scarcest");
@@ -178,17 +180,19 @@ export const {
     if (spent === undefined || admission === undefined) return decide();
     if (rowsOf(market, usedAdmissionsTable).size >= saleLimits.uses)
       return { reason: "out-of-range", what: "the number of customers" };
-    const result = markHold(transaction, taking, decide());
+    const result = storeSaleMarks(transaction, taking, decide());
     if ("reason" in result) return result;
     const position = hold?.position ?? market.position;
-    const issued = isIssued(spent, admission) && rowsOf(market, issuedTable).get(spent.id, admission.lot);
+    const issued =
+      isPresaleAdmission(spent, admission) &&
+      rowsOf(market, issuedAdmissionsTable).get(spent.id, admission.lot);
     if (issued) {
-      putRow(transaction, issuedTable, { ...issued, position });
+      putRow(transaction, issuedAdmissionsTable, { ...issued, position });
       return result;
     }
     // Allow for a front-end's lagging clock, so that a ticket issued just after this admission was used is valid.
     const validFrom = Math.max(admission.arrival + 1, arrivalAt(market.time - clockLagMs, spent.opensAt));
-    const units = unitsTaken(market, spent, taking.lines);
+    const units = saleUnitsInLines(market, spent, taking.lines);
     const use = { sale: spent.id, lot: admission.lot, rank: rankOf(admission), validFrom, units };
     putRow(transaction, usedAdmissionsTable, { ...use, position });
     return result;

@@ -13,7 +13,7 @@ import { isPaused, type SaleRow, usedAdmissionsTable } from "./tables.ts";
  * Whether the sale had admitted this hold. A hold from rules version 8 does not list its sales, so the used admissions
  * are scanned for it. That is cheap enough, because a late payment retakes a hold at most once.
  */
-function hasAdmitted(market: Market, sale: SaleRow, hold: HoldRow): boolean {
+function wasHoldAdmitted(market: Market, sale: SaleRow, hold: HoldRow): boolean {
   if (hold.marks?.sales?.includes(sale.id)) return true;
   for (const use of rowsOf(market, usedAdmissionsTable).groups.get(sale.id)?.values() ?? [])
     if (use.position === hold.position) return true;
@@ -24,7 +24,7 @@ export const newerQueuesFirst: RetakeCheck = (market, lines, hold) => {
   if (!holdRules.of(market).retakesOnlyAsHeld) return undefined;
   const sales = lines.flatMap(({ item }) => salesCoveringItem(market, item));
   const passesQueue = [...new Set(sales)].some(
-    (sale) => (isPaused(sale) || sale.hasQueue) && !hasAdmitted(market, sale, hold),
+    (sale) => (isPaused(sale) || sale.hasQueue) && !wasHoldAdmitted(market, sale, hold),
   );
   return passesQueue ? { reason: "not-admitted" } : undefined;
 };

@@ -9,7 +9,7 @@ import type { ItemId } from "../../lib/units.ts";
 import type { ProductRequest } from "../../market/items/item-links.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
-import { changedTerms, type ItemTerms, stricterTerms } from "../../market/items/item-terms.ts";
+import { applyTermsChange, type ItemTerms, stricterTerms } from "../../market/items/item-terms.ts";
 import { indexOf, itemWithId, type Market, resolveItem, rowsOf } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
@@ -35,12 +35,12 @@ type Refusal = ValueOf<typeof itemProtected>;
 
 /** The new names of products, keyed by their case-folded old names. */
 export type Renames = ReadonlyMap<string, string>;
-type Key = LinkEdit["item"];
+type ItemKey = LinkEdit["item"];
 
 /** A view of the market's products and components as they will be after `edits`. */
-interface Plan {
+interface LinkPlan {
   readonly market: Market;
-  readonly edits: ReadonlyMap<Key, LinkEdit>;
+  readonly edits: ReadonlyMap<ItemKey, LinkEdit>;
   readonly renames: Map<string, string>;
   /** The reverse of `renames`, with both names case-folded. */
   readonly formerNames: Map<string, string>;
@@ -49,32 +49,35 @@ interface Plan {
 /** Renaming a product adds a change to the journal, so it counts as this many rows towards `renamedRowsMax`. */
 const rowsPerRename = 100;
 
-function newPlan(market: Market, all: readonly LinkEdit[]): Plan {
-  const edits = new Map<Key, LinkEdit>();
+function newPlan(market: Market, all: readonly LinkEdit[]): LinkPlan {
+  const edits = new Map<ItemKey, LinkEdit>();
   for (const edit of all) edits.set(edit.item, { ...edits.get(edit.item), ...edit });
   return { market, edits, renames: new Map(), formerNames: new Map() };
 }
 
-const nameOf = (market: Market, key: Key): string =>
+const itemNameOf = (market: Market, key: ItemKey): string =>
   typeof key === "string" ? key : itemWithId(market, key).name;
-const linksOf = (market: Market, key: Key) =>
+const linksOf = (market: Market, key: ItemKey) =>
   typeof key === "string" ? undefined : itemWithId(market, key).links;
-const countsOf = (market: Market, product: string): number =>
+const purchaseRowsOfProduct = (market: Market, product: string): number =>
   rowsOf(market, productPurchasesTable).groups.get(product)?.size ?? 0;
-const refuse = (market: Market, key: Key, why: Refusal["why"], by: string): Refusal => ({
+const protectionRefusal = (market: Market, key: ItemKey, why: Refusal["why"], by: string): Refusal => ({
   reason: "item-protected",
-  name: nameOf(market, key),
+  name: itemNameOf(market, key),
   why,
   by,
 });
 
 /** Returns the case-folded name of the item's product after the plan's edits. */
-function productOf({ market, edits }: Plan, key: Key): string | undefined {
+function plannedProductOf({ market, edits }: LinkPlan, key: ItemKey): string | undefined {
   const { product = linksOf(market, key)?.product } = edits.get(key) ?? {};
   return product ? foldName(product.name) : undefined;
 }
 
-function usesOf({ market, edits }: Plan, key: Key): readonly { readonly id: Key; readonly units: number }[] {
+function plannedComponentsOf(
+  { market, edits }: LinkPlan,
+  key: ItemKey,
+): readonly { readonly id: ItemKey; readonly units: number }[] {
   const edited = edits.get(key)?.uses?.map(({ item, units }) => ({
     id: resolveItem(market, item)?.id ?? referenceText(item),
     units,
@@ -83,9 +86,9 @@ function usesOf({ market, edits }: Plan, key: Key): readonly { readonly id: Key;
 }
 
 /** Returns the sales that list the item or its product directly, not through a component. */
-function ownSales(plan: Plan, key: Key): readonly SaleRow[] {
+function directSalesOf(plan: LinkPlan, key: ItemKey): readonly SaleRow[] {
   const { byGoods } = indexOf(plan.market, salesTable);
-  const product = productOf(plan, key);
+  const product = plannedProductOf(plan, key);
   const names =
     product === undefined || plan.renames.has(product)
       ? []
@@ -93,11 +96,13 @@ function ownSales(plan: Plan, key: Key): readonly SaleRow[] {
   return [...(typeof key === "string" ? [] : [key]), ...names].flatMap((goods) => byGoods.get(goods) ?? []);
 }
 
-const allSales = (plan: Plan, key: Key): readonly SaleRow[] => [
-  ...new Set([key, ...usesOf(plan, key).map(({ id }) => id)].flatMap((each) => ownSales(plan, each))),
+const salesIncludingComponents = (plan: LinkPlan, key: ItemKey): readonly SaleRow[] => [
+  ...new Set(
+    [key, ...plannedComponentsOf(plan, key).map(({ id }) => id)].flatMap((each) => directSalesOf(plan, each)),
+  ),
 ];
 
-const firstMissing = (sales: readonly SaleRow[], from: readonly SaleRow[]) =>
+const firstSaleMissingFrom = (sales: readonly SaleRow[], from: readonly SaleRow[]) =>
   sales.find((sale) => !from.includes(sale));
 
 /**
@@ -105,12 +110,12 @@ const firstMissing = (sales: readonly SaleRow[], from: readonly SaleRow[]) =>
  * with terms of sale or in a sale count, because others have no state to preserve. Refuses if too many rows would
  * change.
  */
-function findRenames(before: Plan, after: Plan): Refusal | undefined {
+function findRenames(before: LinkPlan, after: LinkPlan): Refusal | undefined {
   const { market, edits, renames, formerNames } = after;
   const seen = new Set<string>();
   let rows = 0;
   for (const { item, product } of edits.values()) {
-    const from = productOf(before, item);
+    const from = plannedProductOf(before, item);
     if (!product || from === undefined || seen.has(from)) continue;
     seen.add(from);
     const [to, variants, link] = [
@@ -122,40 +127,43 @@ function findRenames(before: Plan, after: Plan): Refusal | undefined {
     if (
       market.variants.has(to) ||
       formerNames.has(to) ||
-      variants.some(({ id }) => productOf(after, id) !== to)
+      variants.some(({ id }) => plannedProductOf(after, id) !== to)
     )
       continue;
     renames.set(from, product.name);
     formerNames.set(to, from);
-    rows += rowsPerRename + variants.length + countsOf(market, from);
+    rows += rowsPerRename + variants.length + purchaseRowsOfProduct(market, from);
     if (rows > linkRules.of(market).renamedRowsMax)
-      return refuse(market, item, "too-large", link?.name ?? from);
+      return protectionRefusal(market, item, "too-large", link?.name ?? from);
   }
   return undefined;
 }
 
-function saleRefusal(before: Plan, after: Plan, key: Key): Refusal | undefined {
-  const [had, has] = [allSales(before, key), allSales(after, key)];
-  const own = ownSales(after, key);
+function checkSaleMembership(before: LinkPlan, after: LinkPlan, key: ItemKey): Refusal | undefined {
+  const [had, has] = [salesIncludingComponents(before, key), salesIncludingComponents(after, key)];
+  const own = directSalesOf(after, key);
   // An import may apply this item's row before the row that puts its new component into the sale. The item must stay in
   // the sale meanwhile.
-  const meanwhile = usesOf(after, key).flatMap(({ id }) =>
-    ownSales(typeof id === "string" ? after : before, id),
+  const meanwhile = plannedComponentsOf(after, key).flatMap(({ id }) =>
+    directSalesOf(typeof id === "string" ? after : before, id),
   );
   const left =
-    firstMissing(ownSales(before, key), own) ??
-    firstMissing(had, has) ??
-    firstMissing(had, [...own, ...meanwhile]);
-  if (left !== undefined) return refuse(after.market, key, "leaves-sale", left.name);
-  const second = has.length > 1 ? firstMissing(has, had) : undefined;
-  return second && refuse(after.market, key, "two-sales", second.name);
+    firstSaleMissingFrom(directSalesOf(before, key), own) ??
+    firstSaleMissingFrom(had, has) ??
+    firstSaleMissingFrom(had, [...own, ...meanwhile]);
+  if (left !== undefined) return protectionRefusal(after.market, key, "leaves-sale", left.name);
+  const second = has.length > 1 ? firstSaleMissingFrom(has, had) : undefined;
+  return second && protectionRefusal(after.market, key, "two-sales", second.name);
 }
 
 /** Yields the edited items, and the bundles that contain an item which enters a sale. */
-function* affectedItems(before: Plan, after: Plan): Iterable<Key> {
+function* affectedItems(before: LinkPlan, after: LinkPlan): Iterable<ItemKey> {
   for (const key of after.edits.keys()) {
     yield key;
-    if (typeof key !== "string" && firstMissing(ownSales(after, key), ownSales(before, key)))
+    if (
+      typeof key !== "string" &&
+      firstSaleMissingFrom(directSalesOf(after, key), directSalesOf(before, key))
+    )
       yield* [...(after.market.users.get(key) ?? [])].sort((a, b) => a - b);
   }
 }
@@ -164,53 +172,55 @@ function* affectedItems(before: Plan, after: Plan): Iterable<Key> {
  * Returns the terms of sale that an item is certain to get by joining a product. There are none if all current variants
  * leave, because the product may then be deleted before the item joins.
  */
-function termsOnJoining(after: Plan, { name }: ProductRequest): ItemTerms | undefined {
+function termsOnJoining(after: LinkPlan, { name }: ProductRequest): ItemTerms | undefined {
   const product = foldName(name);
   const variants = variantsOf(after.market, after.formerNames.get(product) ?? product);
-  return variants.find(({ id }) => productOf(after, id) === product)?.links?.product?.terms;
+  return variants.find(({ id }) => plannedProductOf(after, id) === product)?.links?.product?.terms;
 }
 
 /**
  * Refuses to take an item out of its product if the item's limits or sale dates would become looser, or if purchase
  * counts would be lost.
  */
-function termsRefusal(after: Plan, { item, product, terms = {} }: LinkEdit): Refusal | undefined {
+function checkLeavingProduct(after: LinkPlan, { item, product, terms = {} }: LinkEdit): Refusal | undefined {
   const { market } = after;
   const link = linksOf(market, item)?.product;
   if (typeof item === "string" || link?.terms === undefined) return undefined;
   const from = foldName(link.name);
-  if (productOf(after, item) === from || after.renames.has(from)) return undefined;
+  if (plannedProductOf(after, item) === from || after.renames.has(from)) return undefined;
   const { countedSince: _, unit: __, ...limits } = link.terms;
-  const own = changedTerms(itemWithId(market, item).terms, terms, market.position);
+  const own = applyTermsChange(itemWithId(market, item).terms, terms, market.position);
   const next = stricterTerms(own, (product && termsOnJoining(after, product)) ?? {});
   const isLooser = Object.entries(stricterTerms(next, limits)).some(
     ([name, value]) => next[name as keyof ItemTerms] !== value,
   );
-  const losesCounts = limits.maxPerCustomer !== undefined && countsOf(market, from) > 0;
-  return isLooser || losesCounts ? refuse(market, item, "loses-terms", link.name) : undefined;
+  const losesCounts = limits.maxPerCustomer !== undefined && purchaseRowsOfProduct(market, from) > 0;
+  return isLooser || losesCounts ? protectionRefusal(market, item, "loses-terms", link.name) : undefined;
 }
 
 /**
  * Refuses edits that replace all variants of a product with terms of sale. Whether the new variants got those terms
  * would depend on the order of the import's rows.
  */
-function joiningRefusal(after: Plan, { item, product }: LinkEdit): Refusal | undefined {
+function checkJoiningProduct(after: LinkPlan, { item, product }: LinkEdit): Refusal | undefined {
   const link = product && variantsOf(after.market, product.name)[0]?.links?.product;
   if (!link?.terms || after.renames.has(foldName(link.name))) return undefined;
-  return termsOnJoining(after, link) ? undefined : refuse(after.market, item, "loses-terms", link.name);
+  return termsOnJoining(after, link)
+    ? undefined
+    : protectionRefusal(after.market, item, "loses-terms", link.name);
 }
 
 /**
  * Refuses to add a component to an item that is in an active hold. The hold keeps only the units that it took when it
  * was made, so the new component's stock would not account for it.
  */
-function holdRefusal(before: Plan, after: Plan): Refusal | undefined {
+function checkHeldItems(before: LinkPlan, after: LinkPlan): Refusal | undefined {
   const { market } = after;
-  const quotas = new Map<ItemId, Key>();
+  const quotas = new Map<ItemId, ItemKey>();
   for (const { item, uses } of after.edits.values()) {
     if (typeof item === "string" || uses === undefined) continue;
-    const had = usesOf(before, item);
-    const added = usesOf(after, item).find(
+    const had = plannedComponentsOf(before, item);
+    const added = plannedComponentsOf(after, item).find(
       ({ id, units }) => !had.some((use) => use.id === id && use.units >= units),
     );
     if (added !== undefined) quotas.set(item, added.id);
@@ -220,7 +230,7 @@ function holdRefusal(before: Plan, after: Plan): Refusal | undefined {
   for (const { lines } of indexOf(market, holdsTable).active.byId.values())
     for (const { id } of lines) held.add(id);
   for (const [item, quota] of quotas)
-    if (held.has(item)) return refuse(market, item, "held", nameOf(market, quota));
+    if (held.has(item)) return protectionRefusal(market, item, "held", itemNameOf(market, quota));
   return undefined;
 }
 
@@ -239,8 +249,9 @@ export function planLinks(market: Market, edits: readonly LinkEdit[]): Refusal |
     checksAdditions ? edits : edits.filter(({ item }) => typeof item !== "string"),
   );
   let refused = findRenames(before, after);
-  if (hasSales) for (const key of affectedItems(before, after)) refused ??= saleRefusal(before, after, key);
-  for (const edit of after.edits.values()) refused ??= termsRefusal(after, edit);
-  for (const edit of edits) refused ??= joiningRefusal(after, edit);
-  return refused ?? holdRefusal(before, after) ?? after.renames;
+  if (hasSales)
+    for (const key of affectedItems(before, after)) refused ??= checkSaleMembership(before, after, key);
+  for (const edit of after.edits.values()) refused ??= checkLeavingProduct(after, edit);
+  for (const edit of edits) refused ??= checkJoiningProduct(after, edit);
+  return refused ?? checkHeldItems(before, after) ?? after.renames;
 }

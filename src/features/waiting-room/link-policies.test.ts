@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
+import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
 import { goods, inSession, named, openShop, order, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, restoreMarket } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
 import { marketState } from "../../market/state/market.ts";
 import type { ImportRow } from "../imports/import-rows.ts";
 
-const item = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
-const move = (id: number, name: string) =>
-  ({ kind: "edit-item", item: item(id), product: { name } }) as const;
-const stage = (...rows: readonly ImportRow[]) =>
-  rows.map((row, i) => importPart(inSession(10 + i), i, [row]));
-const commit: Command = { kind: "commit-import", id: inSession(20), import: [1, 2, 3, 4], parts: 2 };
-const sale: Command = {
+const itemRef = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
+const joinProductRow = (id: number, name: string) =>
+  ({ kind: "edit-item", item: itemRef(id), product: { name } }) as const;
+const stageParts = (...rows: readonly ImportRow[]) =>
+  rows.map((row, i) => stageImportCommand(inSession(10 + i), i, [row]));
+const commitCommand: Command = { kind: "commit-import", id: inSession(20), import: [1, 2, 3, 4], parts: 2 };
+const createSaleCommand: Command = {
   kind: "create-sale",
   id: inSession(3),
   name: "drop",
@@ -23,7 +23,7 @@ const sale: Command = {
   nonce: [1, 2, 3, 4],
   seedHash: "00",
 };
-const hold = (sequence: number): Command => ({
+const holdCommand = (sequence: number): Command => ({
   kind: "hold",
   id: inSession(sequence),
   hold: [sequence, 0, 0, 0],
@@ -33,10 +33,10 @@ const hold = (sequence: number): Command => ({
   ticksMax: 60,
   unitsMax: 10,
 });
-const linking = stage(move(3, "Old"), {
+const partsAddingComponent = stageParts(joinProductRow(3, "Old"), {
   kind: "edit-item",
-  item: item(1),
-  uses: [{ item: item(2), units: 1 }],
+  item: itemRef(1),
+  uses: [{ item: itemRef(2), units: 1 }],
 });
 
 function outcomeOf(shop: Shop, command: Command): string {
@@ -44,12 +44,12 @@ function outcomeOf(shop: Shop, command: Command): string {
   return reply.kind === "refused" ? reply.refusal.reason : "done";
 }
 
-function stagedRename(rules?: number): Shop {
+function shopWithStagedRename(rules?: number): Shop {
   const shop = openShop(goods, rules);
   shop.run([
-    ...[1, 2].map((id) => ({ ...move(id, "Old"), id: inSession(id) })),
-    sale,
-    ...stage(move(1, "New"), move(2, "New")),
+    ...[1, 2].map((id) => ({ ...joinProductRow(id, "Old"), id: inSession(id) })),
+    createSaleCommand,
+    ...stageParts(joinProductRow(1, "New"), joinProductRow(2, "New")),
   ]);
   return shop;
 }
@@ -59,51 +59,57 @@ test("from rules version 9, a product stays in its sale while an import that ren
     [8, "done"],
     [9, "not-admitted"],
   ] as const) {
-    const shop = stagedRename(rules);
-    shop.run([commit, { kind: "apply-import" }]);
+    const shop = shopWithStagedRename(rules);
+    shop.run([commitCommand, { kind: "apply-import" }]);
     assert.equal(outcomeOf(shop, order(inSession(30), "buy", named("Lamp", 1))), outcome);
     assert.equal(outcomeOf(shop, order(inSession(31), "buy", named("Rope", 1))), "not-admitted");
   }
 });
 
 test("an import is refused if renaming a product would change more rows than one command may", () => {
-  const shop = stagedRename();
+  const shop = shopWithStagedRename();
   shop.overrideRules({ renamedRowsMax: 101 });
-  assert.partialDeepStrictEqual(shop.runOne(commit), { refusal: { why: "too-large" } });
+  assert.partialDeepStrictEqual(shop.runOne(commitCommand), { refusal: { why: "too-large" } });
 });
 
 test("an import that gives an item a new component is refused if the item was held while the import was staged", () => {
   const shop = openShop();
-  shop.run([...linking, hold(30)]);
-  assert.partialDeepStrictEqual(shop.runOne(commit), { refusal: { why: "held", name: "Lamp", by: "Rope" } });
+  shop.run([...partsAddingComponent, holdCommand(30)]);
+  assert.partialDeepStrictEqual(shop.runOne(commitCommand), {
+    refusal: { why: "held", name: "Lamp", by: "Rope" },
+  });
 });
 
 test("while an accepted import has yet to give an item its component, new sales and holds of that item are refused, even after a restart", () => {
   const first = openShop();
-  first.run([...linking, commit, { kind: "apply-import" }]);
+  first.run([...partsAddingComponent, commitCommand, { kind: "apply-import" }]);
   for (const shop of [new Shop(restoreMarket(marketState(first.market)), first), first]) {
-    for (const command of [sale, hold(30)]) assert.equal(outcomeOf(shop, command), "import-in-progress");
+    for (const command of [createSaleCommand, holdCommand(30)])
+      assert.equal(outcomeOf(shop, command), "import-in-progress");
     shop.run([{ kind: "apply-import" }]);
-    assert.equal(outcomeOf(shop, hold(31)), "done");
+    assert.equal(outcomeOf(shop, holdCommand(31)), "done");
   }
 });
 
 test("a staged dry run of an import is discarded by an item edit, a new sale or a real import, even after a restart", () => {
-  const part = (sequence: number) => importPart(inSession(sequence), 0, [move(2, "Old")]);
+  const part = (sequence: number) => stageImportCommand(inSession(sequence), 0, [joinProductRow(2, "Old")]);
   const others: readonly Command[] = [
-    { ...move(3, "Old"), id: inSession(2) },
-    sale,
+    { ...joinProductRow(3, "Old"), id: inSession(2) },
+    createSaleCommand,
     { ...part(2), import: [5, 6, 7, 8] },
   ];
   for (const command of others) {
     const first = openShop(goods);
     first.run([
-      { ...move(1, "Old"), id: inSession(1) },
+      { ...joinProductRow(1, "Old"), id: inSession(1) },
       { ...part(10), isDryRun: true },
     ]);
     const shop = new Shop(restoreMarket(marketState(first.market)), first);
     assert.equal(outcomeOf(shop, { ...part(11), isDryRun: true }), "import-in-progress");
     assert.equal(outcomeOf(shop, command), "done");
-    assert.equal(outcomeOf(shop, { ...commit, parts: 1, isDryRun: true } as Command), "import-dropped");
+    assert.equal(
+      outcomeOf(shop, { ...commitCommand, parts: 1, isDryRun: true } as Command),
+      "import-dropped",
+    );
   }
 });

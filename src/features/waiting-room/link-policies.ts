@@ -7,19 +7,19 @@ import { variantsOf } from "../../market/items/item-table.ts";
 import { indexOf, resolveItem, rowsOf } from "../../market/state/market.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { foldName } from "../../market/values/names.ts";
-import { takingPolicies } from "../holds/taken-lines.ts";
+import { policiesForTakenUnits } from "../holds/taken-lines.ts";
 import { dropImport } from "../imports/drop-import.ts";
 import { importInProgress, importLock } from "../imports/import-lock.ts";
 import { isStagedWithParts } from "../imports/rules.ts";
-import { partsTable } from "../imports/tables.ts";
+import { stagedPartsTable } from "../imports/tables.ts";
 import type { EditRequest } from "../items/feature.ts";
 import { changesLinks, linkRules, linksOfAddition } from "../items/link-edit.ts";
-import { usesRefusal } from "../items/link-refusals.ts";
+import { checkComponents } from "../items/link-refusals.ts";
 import { changeProduct, productChanged } from "../items/products.ts";
 import { itemProtected, planLinks, type Renames } from "./link-plan.ts";
 import { salesTable } from "./tables.ts";
 
-type Protection<Fields> = Policy<AnyCommand & Fields, typeof itemProtected>;
+type ProtectionPolicy<Fields> = Policy<AnyCommand & Fields, typeof itemProtected>;
 
 function renameInSales(transaction: Transaction, renames: Renames): void {
   if (renames.size === 0) return;
@@ -30,12 +30,12 @@ function renameInSales(transaction: Transaction, renames: Renames): void {
   }
 }
 
-function rename(transaction: Transaction, renames: Renames): void {
+function renameProducts(transaction: Transaction, renames: Renames): void {
   for (const [from, to] of renames) changeProduct(transaction, from, {}, to);
   renameInSales(transaction, renames);
 }
 
-export const protectionOnAddition: Protection<{ readonly item: ItemDefinition }> = {
+export const protectionOnAddition: ProtectionPolicy<{ readonly item: ItemDefinition }> = {
   refusals: [itemProtected],
   decide({ market }, command, decide) {
     const plan = planLinks(market, [linksOfAddition(command.item)]);
@@ -43,20 +43,22 @@ export const protectionOnAddition: Protection<{ readonly item: ItemDefinition }>
   },
 };
 
-export const protectionOnEdit: Protection<EditRequest> = {
+export const protectionOnEdit: ProtectionPolicy<EditRequest> = {
   refusals: [itemProtected],
   changes: [productChanged],
   decide(transaction, command, decide) {
     const { market } = transaction;
     const item = changesLinks(command) ? resolveItem(market, command.item) : undefined;
     // The command itself refuses unknown items and invalid components.
-    if (item === undefined || usesRefusal(market, item, command.uses ?? [])) return decide(command);
+    if (item === undefined || checkComponents(market, item, command.uses ?? [])) return decide(command);
     const plan = planLinks(market, [{ ...command, item: item.id }]);
-    return "reason" in plan ? plan : decide({ ...command, beforeEdit: () => rename(transaction, plan) });
+    return "reason" in plan
+      ? plan
+      : decide({ ...command, beforeEdit: () => renameProducts(transaction, plan) });
   },
 };
 
-export const protectionOnRename: Protection<{ readonly product: string; readonly name?: string }> = {
+export const protectionOnRename: ProtectionPolicy<{ readonly product: string; readonly name?: string }> = {
   refusals: [itemProtected],
   decide(transaction, command, decide) {
     const { market } = transaction;
@@ -80,7 +82,7 @@ export const protectionOnRename: Protection<{ readonly product: string; readonly
  * Checks all product and component edits of an import when it is committed. Products are renamed at that point too,
  * because their variants may be in different parts. A refusal also discards the staged parts.
  */
-export const protectionOnImport: Protection<{ readonly import: Hash128; readonly parts: number }> = {
+export const protectionOnImport: ProtectionPolicy<{ readonly import: Hash128; readonly parts: number }> = {
   refusals: [itemProtected],
   changes: [productChanged],
   decide(transaction, command, decide) {
@@ -88,14 +90,14 @@ export const protectionOnImport: Protection<{ readonly import: Hash128; readonly
     if (!isStagedWithParts(market, command.import, command.parts)) return decide(command);
     const plan = planLinks(
       market,
-      indexOf(market, partsTable).links.flatMap(({ edits }) => edits),
+      indexOf(market, stagedPartsTable).links.flatMap(({ edits }) => edits),
     );
     if ("reason" in plan) {
       dropImport(transaction);
       return plan;
     }
     const result = decide(command);
-    if (indexOf(market, partsTable).isAccepted) rename(transaction, plan);
+    if (indexOf(market, stagedPartsTable).isAccepted) renameProducts(transaction, plan);
     return result;
   },
 };
@@ -113,13 +115,13 @@ export const importLockOnSale: typeof importLock = {
 };
 
 /** Refuses to hold an item while an accepted import has yet to set its components. */
-export const { making: pendingQuotas, changing: pendingQuotasOnChange } = takingPolicies<
+export const { making: pendingQuotas, changing: pendingQuotasOnChange } = policiesForTakenUnits<
   typeof importInProgress
 >({
   refusals: [importInProgress],
-  applies: (market) => linkRules.of(market).protectsLinks && indexOf(market, partsTable).isAccepted,
+  applies: (market) => linkRules.of(market).protectsLinks && indexOf(market, stagedPartsTable).isAccepted,
   decide: ({ market }, { lines }, decide) =>
-    indexOf(market, partsTable).links.some(({ users }) => lines.some(({ item }) => users.has(item.id)))
+    indexOf(market, stagedPartsTable).links.some(({ users }) => lines.some(({ item }) => users.has(item.id)))
       ? { reason: "import-in-progress" }
       : decide(),
 });

@@ -4,23 +4,23 @@
  * is logged.
  */
 import { boolean, type Described, extendedRecord, record, varint } from "../../lib/codec.ts";
-import { hintsOf, indexOf, type Market } from "../../market/state/market.ts";
+import { indexOf, localDataOf, type Market } from "../../market/state/market.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
-import { lowestBlockedRank, planBarriers, shortPauseMax } from "./barriers.ts";
+import { lowestBlockedRank, maxPollSecondsWithoutBarrier, planBarriers } from "./barriers.ts";
 import { type Census, countBelow, mergeCensuses } from "./census.ts";
-import { openAdmissions } from "./presale.ts";
+import { countOpenPresaleAdmissions } from "./presale.ts";
 import { promisedUnits } from "./promised-units.ts";
-import { stockOf, type UnitsAwaited, unitsOnSale } from "./stock.ts";
+import { saleStockOf, unitsOnSale, type WaitingListDemand } from "./stock.ts";
 import {
+  admissionThresholdOf,
   barriersField,
-  factsOf,
   frontendIds,
   missedRankThreshold,
   type SaleRow,
   saleLimits,
   salesTable,
-  thresholdOf,
+  toPublicSale,
   usedAdmissionsTable,
 } from "./tables.ts";
 
@@ -35,9 +35,9 @@ const reportFreshTicks = 2;
  * How long the leader keeps a front-end's last report. If that front-end has died, its buyers have by then polled
  * another one, or are behind a barrier.
  */
-const reportLifetimeTicks = (sale: SaleRow): number => shortPauseMax(sale) + 5;
+const reportLifetimeTicks = (sale: SaleRow): number => maxPollSecondsWithoutBarrier(sale) + 5;
 
-export const step = extendedRecord(
+export const admissionStep = extendedRecord(
   record("a step of a sale", {
     sale: commandPosition,
     /** The rank below which buyers are now admitted, and how many new buyers that admits. */
@@ -49,7 +49,7 @@ export const step = extendedRecord(
   1,
   barriersField,
 );
-type Step = Described<typeof step>;
+type AdmissionStep = Described<typeof admissionStep>;
 
 /** What the leader knows about one sale. Times are in ticks. */
 interface PacingState {
@@ -79,7 +79,7 @@ interface PacingState {
 const newPacingStates = (): Map<number, PacingState> => new Map();
 
 function pacingStateOf(market: Market, sale: SaleRow): PacingState {
-  const watches = hintsOf(market, newPacingStates);
+  const watches = localDataOf(market, newPacingStates);
   const { ticks } = market;
   const since = { ledSince: ticks, reportedSince: ticks, lastStep: ticks, idleSince: ticks };
   const watch: PacingState = watches.get(sale.id) ?? {
@@ -94,7 +94,7 @@ function pacingStateOf(market: Market, sale: SaleRow): PacingState {
   return watch;
 }
 
-export function noteReport(market: Market, sale: SaleRow, frontend: number, census: Census): void {
+export function recordCensusReport(market: Market, sale: SaleRow, frontend: number, census: Census): void {
   const watch = pacingStateOf(market, sale);
   if (watch.reports.size >= saleLimits.frontends && !watch.reports.has(frontend)) return;
   watch.reports.set(frontend, { tick: market.ticks, census });
@@ -102,17 +102,17 @@ export function noteReport(market: Market, sale: SaleRow, frontend: number, cens
 }
 
 /** Merges the front-ends' latest reports into one census, starting at the rank `from`. */
-function censusOf({ reports }: PacingState, sale: SaleRow, from: number): Census {
+function mergedCensusOf({ reports }: PacingState, sale: SaleRow, from: number): Census {
   return mergeCensuses(
     Array.from(reports.values(), ({ census }) => census),
     from,
-    thresholdOf(sale),
+    admissionThresholdOf(sale),
   );
 }
 
-export function queueOf(market: Market, sale: SaleRow): Census {
+export function waitingCensusOf(market: Market, sale: SaleRow): Census {
   const watch = pacingStateOf(market, sale);
-  watch.queue ??= censusOf(watch, sale, thresholdOf(sale));
+  watch.queue ??= mergedCensusOf(watch, sale, admissionThresholdOf(sale));
   return watch.queue;
 }
 
@@ -123,7 +123,7 @@ export function queueOf(market: Market, sale: SaleRow): Census {
  * number keeps doubling.
  */
 function targetShopperCount(market: Market, sale: SaleRow, watch: PacingState, shoppers: number): number {
-  const { buyers, admitted, opensAt, admissionSeconds } = factsOf(market, sale);
+  const { buyers, admitted, opensAt, admissionSeconds } = toPublicSale(market, sale);
   const available = unitsOnSale(market, sale);
   const taken = indexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.units ?? 0;
   if (available === 0 || taken !== watch.taken) Object.assign(watch, { idleSince: market.ticks, taken });
@@ -156,7 +156,11 @@ function countAdmissibleRanks({ time }: Market, { opensAt }: SaleRow, ranks: rea
   return countBefore(time + 2 * clockLagMs) > settled ? settled : ranks.length;
 }
 
-function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): Step | undefined {
+function nextAdmissionStep(
+  market: Market,
+  sale: SaleRow,
+  unitsAwaited: WaitingListDemand,
+): AdmissionStep | undefined {
   const { ticks, time } = market;
   const watch = pacingStateOf(market, sale);
   const reports = [...watch.reports];
@@ -171,8 +175,8 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
     ticks - watch.reportedSince <= reportLifetimeTicks(sale) &&
     sale.frontends.some((id) => !watch.reports.has(id));
   const isDeserted = reports.length === 0 && ticks - watch.ledSince > reportLifetimeTicks(sale);
-  const threshold = thresholdOf(sale);
-  const census = censusOf(watch, sale, missedRankThreshold(sale, ticks));
+  const threshold = admissionThresholdOf(sale);
+  const census = mergedCensusOf(watch, sale, missedRankThreshold(sale, ticks));
   const { near } = census;
   const first = countBelow(near, threshold);
   const used = indexOf(market, usedAdmissionsTable).bySale.get(sale.id)?.ranks;
@@ -186,7 +190,7 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
   // Without `unitsPerBuyer`, each admitted buyer is expected to take one unit.
   const expected =
     unitsPerBuyer === undefined
-      ? shoppers + openAdmissions(market, sale)
+      ? shoppers + countOpenPresaleAdmissions(market, sale)
       : promisedUnits(market, sale, unitsPerBuyer, shoppers);
   let wanted = 0;
   if (admits)
@@ -198,7 +202,7 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
     0,
     Math.min(wanted, countAdmissibleRanks(market, sale, waiting), saleLimits.admittedPerTick),
   );
-  const { available, held } = stockOf(market, sale);
+  const { available, held } = saleStockOf(market, sale);
   const isShort =
     (isIncomplete && !isDeserted && sale.hasQueue) ||
     waiting.length > 0 ||
@@ -219,9 +223,12 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
 }
 
 /** Computes the next admission step of every running sale. The leader calls this at every tick. */
-export function nextSteps(market: Market, unitsAwaited: UnitsAwaited): readonly Step[] {
-  const watches = hintsOf(market, newPacingStates);
+export function nextAdmissionSteps(
+  market: Market,
+  unitsAwaited: WaitingListDemand,
+): readonly AdmissionStep[] {
+  const watches = localDataOf(market, newPacingStates);
   const running = [...indexOf(market, salesTable).byName.values()];
   for (const id of watches.keys()) if (!running.some((sale) => sale.id === id)) watches.delete(id);
-  return running.flatMap((sale) => nextStep(market, sale, unitsAwaited) ?? []);
+  return running.flatMap((sale) => nextAdmissionStep(market, sale, unitsAwaited) ?? []);
 }

@@ -14,17 +14,17 @@ import { unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { partialTick } from "../holds/tables.ts";
 import { type Admission, arrivalMax, lotBits } from "../orders/admission.ts";
-import { changeRefusals } from "./replies.ts";
-import { findSale, isPaused, type SaleRow, saleFacts, saleLimits, salesTable } from "./tables.ts";
+import { saleChangeRefusals } from "./replies.ts";
+import { findSale, isPaused, publicSaleFields, type SaleRow, saleLimits, salesTable } from "./tables.ts";
 
 /**
  * Whether a ticket is a presale admission. Such tickets carry the highest arrival second, which no real queue reaches
  * within a year.
  */
-export const isIssued = ({ issued }: SaleRow, { arrival }: Pick<Admission, "arrival">): boolean =>
+export const isPresaleAdmission = ({ issued }: SaleRow, { arrival }: Pick<Admission, "arrival">): boolean =>
   issued !== undefined && arrival === arrivalMax;
 
-const issuedRow = record("an issued admission", {
+const issuedAdmissionRow = record("an issued admission", {
   sale: commandPosition,
   lot: varint(),
   /** The tick at which the admission expires. */
@@ -32,19 +32,19 @@ const issuedRow = record("an issued admission", {
   /** The position of the order or the hold that has used the admission. */
   position: optional(1, commandPosition),
 });
-type IssuedRow = Described<typeof issuedRow>;
+type IssuedAdmissionRow = Described<typeof issuedAdmissionRow>;
 
-class IssuedIndex implements TableIndex<IssuedRow> {
+class IssuedAdmissionIndex implements TableIndex<IssuedAdmissionRow> {
   /** The unused admissions, keyed by the sale's id. */
-  readonly unused = new Map<number, Set<IssuedRow>>();
+  readonly unused = new Map<number, Set<IssuedAdmissionRow>>();
 
-  constructor(rows: readonly IssuedRow[]) {
+  constructor(rows: readonly IssuedAdmissionRow[]) {
     for (const row of rows) this.replace(undefined, row);
   }
 
-  replace(before: IssuedRow | undefined, after: IssuedRow | undefined): void {
-    const { sale } = (after ?? before) as IssuedRow;
-    const rows = this.unused.get(sale) ?? new Set<IssuedRow>();
+  replace(before: IssuedAdmissionRow | undefined, after: IssuedAdmissionRow | undefined): void {
+    const { sale } = (after ?? before) as IssuedAdmissionRow;
+    const rows = this.unused.get(sale) ?? new Set<IssuedAdmissionRow>();
     if (before !== undefined) rows.delete(before);
     if (after !== undefined && after.position === undefined) rows.add(after);
     if (rows.size > 0) this.unused.set(sale, rows);
@@ -53,26 +53,26 @@ class IssuedIndex implements TableIndex<IssuedRow> {
 }
 
 /** Stores each customer's latest presale admission until the sale ends. */
-export const issuedTable = table({
+export const issuedAdmissionsTable = table({
   name: "issued_admissions",
   since: integritySince,
   code: 130,
-  row: issuedRow,
+  row: issuedAdmissionRow,
   key: ["sale", "lot"],
-  index: (rows) => new IssuedIndex(rows),
+  index: (rows) => new IssuedAdmissionIndex(rows),
   // A restore expires the admission, because it may have been used after the backup.
-  restored: (row): IssuedRow => ({ ...row, expires: 0 }),
+  restored: (row): IssuedAdmissionRow => ({ ...row, expires: 0 }),
 });
 
 /** Counts the sale's presale admissions that are neither used nor expired. */
-export function openAdmissions(market: Market, { id }: SaleRow): number {
+export function countOpenPresaleAdmissions(market: Market, { id }: SaleRow): number {
   let count = 0;
-  for (const { expires } of indexOf(market, issuedTable).unused.get(id) ?? [])
+  for (const { expires } of indexOf(market, issuedAdmissionsTable).unused.get(id) ?? [])
     if (expires > market.ticks) count++;
   return count;
 }
 
-const saleNameFields = { sale: saleFacts.name };
+const saleNameFields = { sale: publicSaleFields.name };
 
 export const issueAdmission = command({
   kind: "issue-admission",
@@ -80,7 +80,11 @@ export const issueAdmission = command({
   since: integritySince,
   from: "client",
   /** `nonce` identifies the sale whose seed produced the customer's lottery number. */
-  body: { name: saleFacts.name, nonce: saleFacts.nonce, lot: integer(0, 2 ** lotBits - 1, "a lot") },
+  body: {
+    name: publicSaleFields.name,
+    nonce: publicSaleFields.nonce,
+    lot: integer(0, 2 ** lotBits - 1, "a lot"),
+  },
   loads: nothing,
   affects: noItems,
   work: unknownLinesWork,
@@ -94,7 +98,7 @@ export const issueAdmission = command({
     }),
   ],
   refusals: [
-    ...changeRefusals,
+    ...saleChangeRefusals,
     refusal("no-presale", 133, saleNameFields),
     refusal("sale-paused", 134, saleNameFields),
     refusal("too-many-admissions", 135, {}),
@@ -108,11 +112,11 @@ export const issueAdmission = command({
       return { reason: "sale-ended", sale: sale.name } as const;
     if (sale.issued === undefined) return { reason: "no-presale", sale: sale.name } as const;
     if (isPaused(sale)) return { reason: "sale-paused", sale: sale.name } as const;
-    const rows = rowsOf(market, issuedTable);
+    const rows = rowsOf(market, issuedAdmissionsTable);
     const last = rows.get(sale.id, lot);
     if (last === undefined && rows.size >= saleLimits.issued)
       return { reason: "too-many-admissions" } as const;
-    putRow(transaction, issuedTable, {
+    putRow(transaction, issuedAdmissionsTable, {
       sale: sale.id,
       lot,
       expires: market.ticks + sale.admissionSeconds + partialTick,

@@ -1,12 +1,12 @@
 /** In a sale with `unitsPerBuyer`, the leader keeps enough free units for everything that admitted buyers may still take. */
 import { indexOf, type Market, rowsOf } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
-import { issuedTable, openAdmissions } from "./presale.ts";
-import { unitsOfSale } from "./sale-units.ts";
+import { countOpenPresaleAdmissions, issuedAdmissionsTable } from "./presale.ts";
+import { countSaleUnits } from "./sale-units.ts";
 import { missedRankThreshold, type SaleRow, usedAdmissionsTable } from "./tables.ts";
 
 /** Counts the admissions from the queue that are neither used nor expired, according to the replicated state. */
-function unusedAdmissions(market: Market, sale: SaleRow): number {
+function countUnusedQueueAdmissions(market: Market, sale: SaleRow): number {
   let count = 0;
   for (const [i, { expires }] of sale.waves.entries())
     if (expires > market.ticks) count += sale.waveCounts?.[i] ?? 0;
@@ -18,11 +18,12 @@ function unusedAdmissions(market: Market, sale: SaleRow): number {
 }
 
 /** Yields the positions of the orders and holds that were made with an admission that has not expired yet. */
-function* recentUses(market: Market, sale: SaleRow): Iterable<number> {
+function* positionsOfRecentPurchases(market: Market, sale: SaleRow): Iterable<number> {
   const missed = missedRankThreshold(sale, market.ticks);
   for (const { rank, position } of rowsOf(market, usedAdmissionsTable).groups.get(sale.id)?.values() ?? [])
     if (rank >= missed) yield position;
-  for (const { expires, position } of rowsOf(market, issuedTable).groups.get(sale.id)?.values() ?? [])
+  for (const { expires, position } of rowsOf(market, issuedAdmissionsTable).groups.get(sale.id)?.values() ??
+    [])
     if (expires > market.ticks && position !== undefined) yield position;
 }
 
@@ -37,13 +38,14 @@ export function promisedUnits(
   unitsPerBuyer: number,
   shoppers: number,
 ): number {
-  const open = Math.max(shoppers, unusedAdmissions(market, sale)) + openAdmissions(market, sale);
+  const open =
+    Math.max(shoppers, countUnusedQueueAdmissions(market, sale)) + countOpenPresaleAdmissions(market, sale);
   let units = unitsPerBuyer * open;
-  for (const position of recentUses(market, sale)) {
+  for (const position of positionsOfRecentPurchases(market, sale)) {
     const hold = rowsOf(market, holdsTable).get(position);
     if (hold === undefined || hold.end !== undefined) continue;
     // With the pacing `scarcest`, held units are not deducted, because a buyer can swap them all for the scarcest item.
-    const taken = sale.pacing === "scarcest" ? 0 : unitsOfSale(market, sale, hold.lines);
+    const taken = sale.pacing === "scarcest" ? 0 : countSaleUnits(market, sale, hold.lines);
     units += Math.max(0, unitsPerBuyer - taken);
   }
   return units;

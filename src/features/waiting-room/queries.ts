@@ -4,10 +4,18 @@ import { query } from "../../market/core/query.ts";
 import { isHidden, variantsOf } from "../../market/items/item-table.ts";
 import { itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
-import { census, waitingAhead } from "./census.ts";
-import { noteReport, queueOf } from "./pace.ts";
-import { type Goods, stockOf } from "./stock.ts";
-import { factsOf, findSale, type SaleRow, saleFacts, salesTable, thresholdOf, viewedSale } from "./tables.ts";
+import { census, countWaitingAhead } from "./census.ts";
+import { recordCensusReport, waitingCensusOf } from "./pace.ts";
+import { type SaleGoods, saleStockOf } from "./stock.ts";
+import {
+  admissionThresholdOf,
+  findSale,
+  frontendSaleRow,
+  publicSaleFields,
+  type SaleRow,
+  salesTable,
+  toPublicSale,
+} from "./tables.ts";
 import { warningsQuery } from "./warnings.ts";
 
 /**
@@ -15,7 +23,7 @@ import { warningsQuery } from "./warnings.ts";
  * queue.
  */
 export const saleView = record("a sale's state", {
-  sale: viewedSale,
+  sale: frontendSaleRow,
   time: varint(),
   ticks: varint(),
   available: varint(),
@@ -24,11 +32,14 @@ export const saleView = record("a sale's state", {
   /** The census of the waiting buyers. */
   census: optional(1, census),
   /** The sale's items and products that strangers and buyers may see. Present only if some are hidden. */
-  visible: optional(64, record("visible goods", { items: saleFacts.items, products: saleFacts.products })),
+  visible: optional(
+    64,
+    record("visible goods", { items: publicSaleFields.items, products: publicSaleFields.products }),
+  ),
 });
 export type SaleView = Described<typeof saleView>;
 
-function visibleGoods(market: Market, sale: Goods): Pick<SaleView, "visible"> {
+function visibleGoods(market: Market, sale: SaleGoods): Pick<SaleView, "visible"> {
   const items = sale.items.filter(({ id }) => !isHidden(itemWithId(market, id)));
   const products = sale.products.filter((name) => {
     const variants = variantsOf(market, name);
@@ -39,13 +50,16 @@ function visibleGoods(market: Market, sale: Goods): Pick<SaleView, "visible"> {
     : {};
 }
 
-function viewOf(market: Market, sale: SaleRow, withCensus: boolean): SaleView {
-  const threshold = thresholdOf(sale);
-  const facts = factsOf(market, sale);
-  const queue = queueOf(market, sale);
+function buildSaleView(market: Market, sale: SaleRow, withCensus: boolean): SaleView {
+  const threshold = admissionThresholdOf(sale);
+  const facts = toPublicSale(market, sale);
+  const queue = waitingCensusOf(market, sale);
   return {
     ...{ sale: { ...sale, ...facts }, time: market.time, ticks: market.ticks },
-    ...{ ...stockOf(market, sale), waiting: waitingAhead(queue, threshold, Number.MAX_SAFE_INTEGER) },
+    ...{
+      ...saleStockOf(market, sale),
+      waiting: countWaitingAhead(queue, threshold, Number.MAX_SAFE_INTEGER),
+    },
     ...visibleGoods(market, facts),
     ...(withCensus && { census: queue }),
   };
@@ -59,7 +73,7 @@ const saleQuery = query({
   kind: "sale",
   code: 100,
   fields: {
-    name: saleFacts.name,
+    name: publicSaleFields.name,
     withCensus: flag(2),
     report: optional(1, record("a report", { sale: commandPosition, frontend: varint(), census })),
   },
@@ -67,13 +81,13 @@ const saleQuery = query({
   run(market, { name, report, withCensus }) {
     const sale = findSale(market, name);
     if (sale === undefined) return [];
-    if (report?.sale === sale.id) noteReport(market, sale, report.frontend, report.census);
-    return [viewOf(market, sale, withCensus)];
+    if (report?.sale === sale.id) recordCensusReport(market, sale, report.frontend, report.census);
+    return [buildSaleView(market, sale, withCensus)];
   },
 });
 
 /** Lists the sales with an id above `after`, oldest first. */
-const listQuery = query({
+const saleListQuery = query({
   kind: "sales",
   code: 101,
   fields: { after: varint(), limit: varint() },
@@ -82,7 +96,7 @@ const listQuery = query({
     rowsOf(market, salesTable)
       .all(({ id }) => id > after)
       .slice(0, limit)
-      .map((sale) => viewOf(market, sale, false)),
+      .map((sale) => buildSaleView(market, sale, false)),
 });
 
-export const saleQueries = [saleQuery, listQuery, warningsQuery] as const;
+export const saleQueries = [saleQuery, saleListQuery, warningsQuery] as const;

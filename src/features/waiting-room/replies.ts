@@ -3,24 +3,24 @@ import { varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
-import { type SaleFacts, saleFacts, saleFactsRow } from "./tables.ts";
+import { type PublicSale, publicSaleFields, publicSaleRow } from "./tables.ts";
 
 /** Returns the status that the API shows for a sale. `time` is the market's time in Unix milliseconds. */
-export const statusOf = (
-  { state, opensAt }: SaleFacts,
+export const saleStatusAt = (
+  { state, opensAt }: PublicSale,
   time: number,
 ): "scheduled" | "open" | "paused" | "ended" =>
   state !== "running" ? state : time < opensAt ? "scheduled" : "open";
 
 /** Formats a sale as JSON for an HTTP response. */
 export function renderSale(
-  sale: SaleFacts,
+  sale: PublicSale,
   time: number,
   more: Readonly<Record<string, unknown>> = {},
 ): string {
   const { name, items, products, opensAt, admissionSeconds, seedHash, admitted, buyers, issued } = sale;
   return JSON.stringify({
-    ...{ name, status: statusOf(sale, time), items: items.map((item) => item.name), products },
+    ...{ name, status: saleStatusAt(sale, time), items: items.map((item) => item.name), products },
     ...{
       opensAt: new Date(opensAt).toISOString(),
       admissionSeconds,
@@ -36,30 +36,30 @@ export function renderSale(
 }
 
 /** The fields of a sale's reply and change. `time` is the market's time, from which the sale's status is derived. */
-const fields = { sale: saleFactsRow, time: varint() };
+const saleWithTimeFields = { sale: publicSaleRow, time: varint() };
 
 export const saleReply = reply({
   kind: "sale",
   code: 100,
-  fields,
+  fields: saleWithTimeFields,
   remembered: "reply",
-  describe: ({ sale, time }) => `sale ${sale.name} is ${statusOf(sale, time)}`,
+  describe: ({ sale, time }) => `sale ${sale.name} is ${saleStatusAt(sale, time)}`,
 });
 
 export const saleChanged = change({
   kind: "sale-changed",
   code: 100,
-  fields,
+  fields: saleWithTimeFields,
   personal: undefined,
   movements: () => [],
   show: ({ sale, time }) => ({ number: sale.id, details: `"sale":${renderSale(sale, time)}` }),
 });
 
-const saleNameFields = { sale: saleFacts.name };
-const nameOf = ({ sale }: { readonly sale: string }): string => sale;
+const saleNameFields = { sale: publicSaleFields.name };
+const saleNameOf = ({ sale }: { readonly sale: string }): string => sale;
 
-export const creationRefusals = [
-  refusal("sale-exists", 101, saleNameFields, nameOf),
+export const saleCreationRefusals = [
+  refusal("sale-exists", 101, saleNameFields, saleNameOf),
   refusal(
     "sale-overlaps",
     102,
@@ -69,11 +69,11 @@ export const creationRefusals = [
   refusal("too-many-sales", 103, {}),
 ] as const;
 
-export const changeRefusals = [
-  refusal("sale-not-found", 104, saleNameFields, nameOf),
-  refusal("sale-ended", 105, saleNameFields, nameOf),
+export const saleChangeRefusals = [
+  refusal("sale-not-found", 104, saleNameFields, saleNameOf),
+  refusal("sale-ended", 105, saleNameFields, saleNameOf),
 ] as const;
 
-export const noUnitsPerBuyer = refusal("no-units-per-buyer", 235, saleNameFields, nameOf);
+export const noUnitsPerBuyer = refusal("no-units-per-buyer", 235, saleNameFields, saleNameOf);
 
-export const saleOpened = refusal("sale-opened", 132, saleNameFields, nameOf);
+export const saleOpened = refusal("sale-opened", 132, saleNameFields, saleNameOf);

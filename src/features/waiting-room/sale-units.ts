@@ -10,14 +10,14 @@ interface Line {
 }
 
 /** Builds a line with the item's current components. */
-export const lineOf = ({ id, links }: Item, quantity = 1): Line => ({ id, quantity, uses: links?.uses });
+export const lineForItem = ({ id, links }: Item, quantity = 1): Line => ({ id, quantity, uses: links?.uses });
 
 /**
  * Counts how many of the sale's units these lines take. A bundle counts as those of its components that are in the
  * sale. An item that is itself in the sale counts as at least one unit, and as exactly one if the sale has no
  * `unitsPerBuyer`.
  */
-export function unitsOfSale(market: Market, sale: SaleRow, lines: readonly Line[]): number {
+export function countSaleUnits(market: Market, sale: SaleRow, lines: readonly Line[]): number {
   const isOfSale = (id: ItemId): boolean => saleOfItem(market, itemWithId(market, id))?.id === sale.id;
   let sum = 0;
   for (const { id, quantity, uses = [] } of lines) {

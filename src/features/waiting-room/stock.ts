@@ -1,16 +1,16 @@
 /** Counts the units that a sale has left. A component that several of its items share is counted once. */
 import type { ItemId } from "../../lib/units.ts";
 import { effectiveTerms, isOnSale } from "../../market/items/bundle-terms.ts";
-import { stocksTaken } from "../../market/items/item-stock.ts";
+import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { isHidden, variantsOf } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
-import { lineOf, unitsOfSale } from "./sale-units.ts";
+import { countSaleUnits, lineForItem } from "./sale-units.ts";
 import type { SaleRow } from "./tables.ts";
 
-export type Goods = Pick<SaleRow, "items" | "products">;
+export type SaleGoods = Pick<SaleRow, "items" | "products">;
 
-export function itemsOf(market: Market, { items, products }: Goods): readonly Item[] {
+export function itemsOfSale(market: Market, { items, products }: SaleGoods): readonly Item[] {
   const variants = products.flatMap((name) => variantsOf(market, name));
   return [...new Set([...items.map(({ id }) => itemWithId(market, id)), ...variants])];
 }
@@ -19,8 +19,8 @@ export function itemsOf(market: Market, { items, products }: Goods): readonly It
  * Returns the items that need the sale's ticket: its own items and the bundles that contain them, in no particular
  * order.
  */
-export function ticketedItems(market: Market, sale: Goods): readonly Item[] {
-  const ids = new Set(itemsOf(market, sale).flatMap(({ id }) => [id, ...(market.users.get(id) ?? [])]));
+export function itemsNeedingTicket(market: Market, sale: SaleGoods): readonly Item[] {
+  const ids = new Set(itemsOfSale(market, sale).flatMap(({ id }) => [id, ...(market.users.get(id) ?? [])]));
   return Array.from(ids, (id) => itemWithId(market, id));
 }
 
@@ -29,11 +29,15 @@ export function ticketedItems(market: Market, sale: Goods): readonly Item[] {
  * the fewest component units come first. Finding the greatest possible count would be an integer packing problem; this
  * order gives an achievable count, which is 0 only if nothing is left.
  */
-function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boolean): readonly Item[] {
+function itemsCountedAsStock(
+  market: Market,
+  sale: SaleGoods,
+  isSold: (item: Item) => boolean,
+): readonly Item[] {
   const shared = ({ links }: Item): number => links?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 0;
   // Hidden items count only if all are hidden. Such a sale is not sold out: its items are yet to be revealed, or the
   // shop's server sells them.
-  const sold = ticketedItems(market, sale).filter(isSold);
+  const sold = itemsNeedingTicket(market, sale).filter(isSold);
   return (sold.every(isHidden) ? sold : sold.filter((item) => !isHidden(item))).sort(
     (a, b) => shared(a) - shared(b) || a.id - b.id,
   );
@@ -43,7 +47,7 @@ function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boole
  * Counts how many units of these items can be bought together, filling them in the given order. `unitsOf` returns the
  * size of each stock.
  */
-function countUnits(
+function countBuyableUnits(
   market: Market,
   items: readonly Item[],
   unitsOf: (stock: Item) => number,
@@ -53,7 +57,7 @@ function countUnits(
   const leftOf = (id: ItemId): number => left.get(id) ?? unitsOf(itemWithId(market, id));
   let sum = 0;
   for (const item of items) {
-    const stocks = stocksTaken(item);
+    const stocks = stocksTakenPerUnit(item);
     const taken = Math.min(...stocks.map(({ id, units }) => Math.floor(leftOf(id) / units)));
     for (const { id, units } of stocks) left.set(id, leftOf(id) - taken * units);
     sum += taken * weightOf(item);
@@ -68,11 +72,11 @@ const freeUnits = ({ quantity }: Item): number => quantity;
  * excluded.
  */
 const unsoldUnits = (market: Market, { id, quantity, held }: Item): number =>
-  quantity + held - (indexOf(market, holdsTable).offered.get(id) ?? 0);
+  quantity + held - (indexOf(market, holdsTable).offeredUnits.get(id) ?? 0);
 
 /** Returns the sale's items and bundles that are on sale now, or will be at a later date. */
-export const expectedItems = (market: Market, sale: Goods): readonly Item[] =>
-  countedItems(market, sale, (item) => {
+export const currentAndUpcomingItems = (market: Market, sale: SaleGoods): readonly Item[] =>
+  itemsCountedAsStock(market, sale, (item) => {
     const { availableFrom = 0 } = effectiveTerms(market.items, item);
     return isOnSale(market.items, item, Math.max(market.time, availableFrom));
   });
@@ -83,15 +87,16 @@ export const expectedItems = (market: Market, sale: Goods): readonly Item[] =>
  * counts as 0 units, which stops admissions: if those units come back, they must go to the first buyer in line, whose
  * admission must not have expired by then.
  */
-export function scarcestOf(
+export function findScarcestItem(
   market: Market,
   sale: SaleRow,
   items: readonly Item[],
 ): { readonly item: Item; readonly units: number } | undefined {
-  let scarcest: ReturnType<typeof scarcestOf>;
+  let scarcest: ReturnType<typeof findScarcestItem>;
   for (const item of items) {
-    if (countUnits(market, [item], (stock) => unsoldUnits(market, stock)) === 0) continue;
-    const units = countUnits(market, [item], freeUnits) * unitsOfSale(market, sale, [lineOf(item)]);
+    if (countBuyableUnits(market, [item], (stock) => unsoldUnits(market, stock)) === 0) continue;
+    const units =
+      countBuyableUnits(market, [item], freeUnits) * countSaleUnits(market, sale, [lineForItem(item)]);
     if (scarcest === undefined || units < scarcest.units) scarcest = { item, units };
   }
   return scarcest;
@@ -102,21 +107,24 @@ export function scarcestOf(
  * that take the most units. With the pacing `scarcest`, they are assumed to choose the scarcest item.
  */
 export function unitsOnSale(market: Market, sale: SaleRow): number {
-  const items = countedItems(market, sale, (item) => isOnSale(market.items, item, market.time));
-  if (sale.pacing === "scarcest") return scarcestOf(market, sale, items)?.units ?? 0;
-  if (sale.unitsPerBuyer === undefined) return countUnits(market, items, freeUnits);
-  return countUnits(market, items.toReversed(), freeUnits, (item) =>
-    unitsOfSale(market, sale, [lineOf(item)]),
+  const items = itemsCountedAsStock(market, sale, (item) => isOnSale(market.items, item, market.time));
+  if (sale.pacing === "scarcest") return findScarcestItem(market, sale, items)?.units ?? 0;
+  if (sale.unitsPerBuyer === undefined) return countBuyableUnits(market, items, freeUnits);
+  return countBuyableUnits(market, items.toReversed(), freeUnits, (item) =>
+    countSaleUnits(market, sale, [lineForItem(item)]),
   );
 }
 
 /** Returns a sale's free and held units, including those of items that go on sale later. */
-export function stockOf(market: Market, sale: Goods): { readonly available: number; readonly held: number } {
-  const items = expectedItems(market, sale);
-  const available = countUnits(market, items, freeUnits);
-  const all = countUnits(market, items, (stock) => unsoldUnits(market, stock));
+export function saleStockOf(
+  market: Market,
+  sale: SaleGoods,
+): { readonly available: number; readonly held: number } {
+  const items = currentAndUpcomingItems(market, sale);
+  const available = countBuyableUnits(market, items, freeUnits);
+  const all = countBuyableUnits(market, items, (stock) => unsoldUnits(market, stock));
   return { available, held: Math.max(0, all - available) };
 }
 
 /** Counts a sale's free units that would go to waiting lists if the sale's queue had no priority. */
-export type UnitsAwaited = (market: Market, sale: Goods) => number;
+export type WaitingListDemand = (market: Market, sale: SaleGoods) => number;

@@ -45,12 +45,12 @@ export const saleLimits = {
 } as const;
 
 /** The fields of a sale that the API and the feed show. */
-export const saleFacts = {
+export const publicSaleFields = {
   /** The position of the command that created the sale. */
   id: commandPosition,
   name: text("a sale's name"),
   state: choice(["running", "paused", "ended"]),
-  /** The stored item names may be outdated. `factsOf` returns the current names. */
+  /** The stored item names may be outdated. `toPublicSale` returns the current names. */
   items: list(
     record("an item", { id: existingItemId, name: itemName }),
     0,
@@ -70,7 +70,7 @@ export const saleFacts = {
   seedHash: text("a hash"),
   /** How many buyers have been admitted from the queue. */
   admitted: varint(),
-  /** How many buyers have used an admission. A running sale stores 0, and `factsOf` computes the number. */
+  /** How many buyers have used an admission. A running sale stores 0, and `toPublicSale` computes the number. */
   buyers: varint(),
 };
 
@@ -79,7 +79,7 @@ export const unitsPerBuyer = integer(1, saleLimits.unitsPerBuyerMax, "a number o
 export const pacings = ["scarcest", "total"] as const;
 export const pacing = choice(pacings);
 
-const optionalFields = {
+const optionalSaleFields = {
   /** How many admissions the shop's server has issued. Only a presale has this field. */
   issued: optional(1, varint()),
   /** How many units one admission can take. */
@@ -91,8 +91,8 @@ const optionalFields = {
   pacing: optional(8, pacing),
 };
 
-export const saleFactsRow = extendedRecord(record("a sale", saleFacts), 1, optionalFields);
-export type SaleFacts = Described<typeof saleFactsRow>;
+export const publicSaleRow = extendedRecord(record("a sale", publicSaleFields), 1, optionalSaleFields);
+export type PublicSale = Described<typeof publicSaleRow>;
 
 export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of front-ends");
 
@@ -104,8 +104,8 @@ export type Barrier = Described<typeof barrier>;
 export const barriersField = { barriers: optional(16, list(barrier, 1)) };
 
 /** The fields of a sale that front-ends receive. */
-const saleFields = {
-  ...saleFacts,
+const frontendSaleFields = {
+  ...publicSaleFields,
   /**
    * Buyers are admitted in waves, listed oldest first. A wave admits the ranks from the previous wave's `below` up to
    * its own, and its admissions last until the tick `expires`.
@@ -123,8 +123,8 @@ const saleFields = {
   frontends: frontendIds,
 };
 
-export const viewedSale = extendedRecord(record("a sale", saleFields), 1, {
-  ...optionalFields,
+export const frontendSaleRow = extendedRecord(record("a sale", frontendSaleFields), 1, {
+  ...optionalSaleFields,
   ...barriersField,
 });
 
@@ -133,12 +133,12 @@ const suspendedSince = 9;
 
 const saleRow = extendedRecord(
   record("a sale", {
-    ...saleFields,
+    ...frontendSaleFields,
     state: choice(["running", "paused", "ended", "suspended"]),
   }),
   1,
   {
-    ...optionalFields,
+    ...optionalSaleFields,
     /** How many buyers each wave has admitted. Only a sale with `unitsPerBuyer` has this field. */
     waveCounts: optional(4, list(varint(), 1)),
     ...barriersField,
@@ -149,7 +149,7 @@ export type SaleRow = Described<typeof saleRow>;
 export const isPaused = ({ state }: SaleRow): boolean => state === "paused" || state === "suspended";
 
 /** Returns a sale's admission threshold: every rank below it has been admitted at some time. */
-export const thresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?? 0;
+export const admissionThresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?? 0;
 
 /** Returns the rank below which all admissions have expired. */
 export const missedRankThreshold = ({ waves }: SaleRow, ticks: number): number =>
@@ -179,15 +179,18 @@ class SaleIndex implements TableIndex<SaleRow> {
   replace(before: SaleRow | undefined, after: SaleRow | undefined): void {
     if (before !== undefined && before.state !== "ended") {
       this.byName.delete(foldName(before.name));
-      for (const key of goodsOf(before)) this.byGoods.delete(key);
+      for (const key of itemAndProductKeys(before)) this.byGoods.delete(key);
     }
     if (after === undefined || after.state === "ended") return;
     this.byName.set(foldName(after.name), after);
-    for (const key of goodsOf(after)) this.byGoods.set(key, after);
+    for (const key of itemAndProductKeys(after)) this.byGoods.set(key, after);
   }
 }
 
-const goodsOf = ({ items, products }: SaleRow) => [...items.map(({ id }) => id), ...products.map(foldName)];
+const itemAndProductKeys = ({ items, products }: SaleRow) => [
+  ...items.map(({ id }) => id),
+  ...products.map(foldName),
+];
 
 export const salesTable = table({
   name: "sales",
@@ -278,7 +281,7 @@ export const usedAdmissionsTable = table({
   index: (rows) => new UsedAdmissionIndex(rows),
 });
 
-export function factsOf(
+export function toPublicSale(
   market: Market,
   {
     waves: _waves,
@@ -288,7 +291,7 @@ export function factsOf(
     frontends: _frontends,
     ...facts
   }: SaleRow,
-): SaleFacts {
+): PublicSale {
   const state = facts.state === "suspended" ? "paused" : facts.state;
   const items = linkRules.of(market).protectsLinks
     ? facts.items.map(({ id }) => ({ id, name: itemWithId(market, id).name }))

@@ -6,8 +6,8 @@ import { isHidden, isRetired } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { suggestUnitsPerBuyer } from "./proposed-units.ts";
-import { lineOf, unitsOfSale } from "./sale-units.ts";
-import { expectedItems, scarcestOf, stockOf, ticketedItems } from "./stock.ts";
+import { countSaleUnits, lineForItem } from "./sale-units.ts";
+import { currentAndUpcomingItems, findScarcestItem, itemsNeedingTicket, saleStockOf } from "./stock.ts";
 import { type SaleRow, salesTable } from "./tables.ts";
 
 export const bundleWarningsMax = 20;
@@ -45,12 +45,12 @@ function canStillBeSold(market: Market, item: Item): boolean {
 function* pacingWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   const { name, unitsPerBuyer, pacing, admissionSeconds } = sale;
   if (unitsPerBuyer === undefined || pacing === "total") return;
-  const scarcest = scarcestOf(market, sale, expectedItems(market, sale));
+  const scarcest = findScarcestItem(market, sale, currentAndUpcomingItems(market, sale));
   if (scarcest === undefined) return;
   const { item, units } = scarcest;
-  const { available } = stockOf(market, sale);
+  const { available } = saleStockOf(market, sale);
   // Do not warn if the stock besides the scarcest item's is too small for even one more unit of that item.
-  if (available - units < unitsOfSale(market, sale, [lineOf(item)])) return;
+  if (available - units < countSaleUnits(market, sale, [lineForItem(item)])) return;
   const rounds = available / Math.max(units, unitsPerBuyer);
   if (pacing === undefined) yield { kind: "separate-stocks", name, item: item.name };
   else if (units === 0 || rounds * admissionSeconds > slowSaleSeconds)
@@ -59,12 +59,12 @@ function* pacingWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
 
 function* saleWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   const { name, unitsPerBuyer: limit } = sale;
-  const items = ticketedItems(market, sale).filter((item) => canStillBeSold(market, item));
+  const items = itemsNeedingTicket(market, sale).filter((item) => canStillBeSold(market, item));
   const hidden = items.find(isHidden);
   if (hidden !== undefined) yield { kind: "hidden-item", name, item: hidden.name };
   yield* pacingWarnings(market, sale);
   const misfit = items.find((item) => {
-    const units = unitsOfSale(market, sale, [lineOf(item)]);
+    const units = countSaleUnits(market, sale, [lineForItem(item)]);
     const { maxPerOrder, maxPerCustomer } = effectiveTerms(market.items, item);
     return limit === undefined ? units > 1 || (maxPerOrder !== 1 && maxPerCustomer !== 1) : units > limit;
   });

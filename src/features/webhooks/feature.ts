@@ -15,12 +15,12 @@ import { smallWork } from "../../market/values/work.ts";
 import { accessSince, journalSince } from "../../market/versions.ts";
 import { webhookEvents } from "./events.ts";
 import { overlapSeconds } from "./overlap.ts";
-import { endClaims, recordReport, webhookReport } from "./reports.ts";
+import { expireWebhookClaims, recordReport, webhookReport } from "./reports.ts";
 import { webhookSettings } from "./settings.ts";
 import { webhookSubcommands } from "./subcommands.ts";
 import {
-  currentSecret,
-  restoredError,
+  currentSecretPosition,
+  stoppedByRestoreError,
   webhookRow,
   webhookRules,
   webhooksTable,
@@ -123,7 +123,7 @@ const rotateCommand = command({
     const overlapEndsAt = at + command.overlapSeconds * 1_000;
     const webhook = {
       ...found,
-      rotation: { current: market.position, previous: currentSecret(found), overlapEndsAt },
+      rotation: { current: market.position, previous: currentSecretPosition(found), overlapEndsAt },
     };
     putRow(transaction, webhooksTable, webhook);
     return { kind: "webhook-rotated", webhook } as const;
@@ -179,7 +179,7 @@ function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
     .flatMap((row) => {
       const now = rowsOf(newest, webhooksTable).get(row.id);
       if (now === undefined) return [{ kind: "remove-webhook", webhook: row.id }];
-      return currentSecret(now) === currentSecret(row)
+      return currentSecretPosition(now) === currentSecretPosition(row)
         ? []
         : [{ kind: "rotate-webhook", webhook: row.id, overlapSeconds: 0 }];
     });
@@ -194,14 +194,14 @@ export const webhooks = {
   subcommands: webhookSubcommands,
   settings: webhookSettings,
   events: webhookEvents,
-  tick: { changes: [], affects: noItems, run: endClaims },
+  tick: { changes: [], affects: noItems, run: expireWebhookClaims },
   rewind: { carryOver },
   paused: (market) =>
     rowsOf(market, webhooksTable)
-      .all(({ failure }) => failure?.error === restoredError)
+      .all(({ failure }) => failure?.error === stoppedByRestoreError)
       .map(({ id }) => ({
         title: `Nothing is delivered to webhook ${id}`,
-        meaning: `The reason: ${restoredError}.`,
+        meaning: `The reason: ${stoppedByRestoreError}.`,
         advice: `Run \`bazaar webhook resume ${id}\`, or \`bazaar webhook remove ${id}\`.`,
       })),
   needsFrontends: (market) => rowsOf(market, webhooksTable).size > 0,

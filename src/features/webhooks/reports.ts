@@ -68,7 +68,7 @@ function applyReport(
 /**
  * Frees the webhooks whose delivering front-end has not reported for too long, so that another front-end can take over.
  */
-export function endClaims(transaction: Transaction): void {
+export function expireWebhookClaims(transaction: Transaction): void {
   const { market } = transaction;
   for (const row of rowsOf(market, webhooksTable).all()) {
     const { claim, ...unclaimed } = row;

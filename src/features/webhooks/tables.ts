@@ -61,7 +61,7 @@ export const webhookRow = record("a webhook", {
 export type WebhookRow = Described<typeof webhookRow>;
 
 /** The position from which the webhook's current secret is derived. */
-export const currentSecret = ({ id, rotation }: WebhookRow): Position => rotation?.current ?? id;
+export const currentSecretPosition = ({ id, rotation }: WebhookRow): Position => rotation?.current ?? id;
 
 export const webhooksTable = table({
   name: "webhooks",
@@ -89,16 +89,18 @@ export const webhooksTable = table({
   problem(rows, { position }, rules) {
     if (rows.length > webhookRules.of({ rules }).webhooksMax)
       return `the state has ${rows.length} webhooks, which exceeds the limit`;
-    const isNewer = rows.some((row) => Math.max(row.id, row.delivered, currentSecret(row)) > position);
+    const isNewer = rows.some(
+      (row) => Math.max(row.id, row.delivered, currentSecretPosition(row)) > position,
+    );
     return isNewer ? "a webhook is newer than the state" : undefined;
   },
   // A restore stops the webhook until it is resumed: the restored market may be a copy, and the original may still
   // deliver to the receiver.
   restored: ({ claim: _, ...row }, { ticks: tick }, at) => ({
     ...row,
-    failure: { error: restoredError, tick, at, isFinal: true },
+    failure: { error: stoppedByRestoreError, tick, at, isFinal: true },
   }),
 });
 
 /** The error of a webhook that a restore has stopped. */
-export const restoredError = "the market was restored";
+export const stoppedByRestoreError = "the market was restored";

@@ -12,13 +12,13 @@ import { webhooksTable } from "./tables.ts";
 
 const url = "https://shop.example/changes";
 
-function add(shop: Shop, sequence: number): WebhookRow {
+function addWebhook(shop: Shop, sequence: number): WebhookRow {
   const reply = shop.runOne({ kind: "add-webhook", id: inSession(sequence), url });
   assert.ok(reply.kind === "webhook-added");
   return reply.webhook;
 }
 
-function report(
+function sendReport(
   shop: Shop,
   frontend: number,
   given: Partial<WebhookReport> & Pick<WebhookReport, "webhook">,
@@ -36,12 +36,12 @@ function report(
 
 test("a webhook's delivery position starts at its creation and never decreases", () => {
   const shop = openShop();
-  const webhook = add(shop, 0);
+  const webhook = addWebhook(shop, 0);
   assert.deepEqual(webhook, { id: position(3), url, at, delivered: position(3) });
   shop.run([tick, tick, tick]);
-  assert.equal(report(shop, 1, { webhook: webhook.id, delivered: position(5) })?.delivered, 5);
-  assert.equal(report(shop, 1, { webhook: webhook.id, delivered: position(4) })?.delivered, 5);
-  assert.equal(report(shop, 1, { webhook: webhook.id, delivered: position(999) })?.delivered, 9);
+  assert.equal(sendReport(shop, 1, { webhook: webhook.id, delivered: position(5) })?.delivered, 5);
+  assert.equal(sendReport(shop, 1, { webhook: webhook.id, delivered: position(4) })?.delivered, 5);
+  assert.equal(sendReport(shop, 1, { webhook: webhook.id, delivered: position(999) })?.delivered, 9);
   assert.equal(shop.recomputedHash(), formatHash(counters(shop.market).hash));
   assert.deepEqual(
     rowsOf(restoreMarket(marketState(shop.market)), webhooksTable).all(),
@@ -51,11 +51,11 @@ test("a webhook's delivery position starts at its creation and never decreases",
 
 test("a webhook stays assigned to one front-end until that front-end releases it or sends no report for 15 ticks", () => {
   const shop = openShop({ ...goods, restock: { everyTicks: 1_000, when: 0, to: 1 } });
-  const webhook = add(shop, 0).id;
+  const webhook = addWebhook(shop, 0).id;
   const claimant = (row = rowsOf(shop.market, webhooksTable).all()[0]): number | undefined =>
     row?.claim?.frontend;
-  assert.equal(claimant(report(shop, 1, { webhook })), 1);
-  assert.equal(claimant(report(shop, 2, { webhook, delivered: position(4) })), 1);
+  assert.equal(claimant(sendReport(shop, 1, { webhook })), 1);
+  assert.equal(claimant(sendReport(shop, 2, { webhook, delivered: position(4) })), 1);
   assert.equal(
     rowsOf(shop.market, webhooksTable).all()[0]?.delivered,
     3,
@@ -63,58 +63,58 @@ test("a webhook stays assigned to one front-end until that front-end releases it
   );
   shop.run(new Array<Command>(14).fill(tick));
   assert.equal(claimant(), 1);
-  report(shop, 1, { webhook });
+  sendReport(shop, 1, { webhook });
   shop.run(new Array<Command>(14).fill(tick));
   assert.equal(claimant(), 1, "a report renews the claim");
   shop.run([tick]);
   assert.equal(claimant(), undefined);
-  assert.equal(claimant(report(shop, 2, { webhook })), 2);
-  assert.equal(claimant(report(shop, 2, { webhook, releases: true })), undefined);
+  assert.equal(claimant(sendReport(shop, 2, { webhook })), 2);
+  assert.equal(claimant(sendReport(shop, 2, { webhook, releases: true })), undefined);
 });
 
 test("a webhook is marked as failed when deliveries have failed for the whole retry period, and can then be resumed", () => {
   const shop = openShop();
   shop.overrideRules({ webhookRetryTicks: 3 });
-  const webhook = add(shop, 0).id;
+  const webhook = addWebhook(shop, 0).id;
   const error = "status 500";
   const failing = { error, tick: 0, at, isFinal: false };
-  assert.deepEqual(report(shop, 1, { webhook, error })?.failure, failing);
+  assert.deepEqual(sendReport(shop, 1, { webhook, error })?.failure, failing);
   shop.run([tick, tick]);
-  assert.deepEqual(report(shop, 1, { webhook, error })?.failure, failing);
+  assert.deepEqual(sendReport(shop, 1, { webhook, error })?.failure, failing);
   // A successful delivery restarts the retry period.
-  assert.deepEqual(report(shop, 1, { webhook, error, delivered: position(4) })?.failure, {
+  assert.deepEqual(sendReport(shop, 1, { webhook, error, delivered: position(4) })?.failure, {
     ...failing,
     tick: 2,
   });
   shop.run([tick, tick, tick]);
-  assert.equal(report(shop, 1, { webhook })?.failure?.isFinal, false, "only an attempt can be the last");
-  const failed = report(shop, 1, { webhook, error });
+  assert.equal(sendReport(shop, 1, { webhook })?.failure?.isFinal, false, "only an attempt can be the last");
+  const failed = sendReport(shop, 1, { webhook, error });
   assert.deepEqual([failed?.failure?.isFinal, failed?.claim, failed?.delivered], [true, undefined, 4]);
-  assert.deepEqual(report(shop, 1, { webhook, delivered: position(5) }), failed);
+  assert.deepEqual(sendReport(shop, 1, { webhook, delivered: position(5) }), failed);
   const resumed = shop.runOne({ kind: "resume-webhook", id: inSession(1), webhook });
   assert.ok(resumed.kind === "webhook-changed");
   assert.deepEqual(resumed.webhook, { id: webhook, url, at, delivered: position(4) });
-  assert.equal(report(shop, 1, { webhook, error, isFinal: true })?.failure?.isFinal, true);
+  assert.equal(sendReport(shop, 1, { webhook, error, isFinal: true })?.failure?.isFinal, true);
 });
 
 test("one delivered change clears a webhook's failure, even if more changes at that position are pending", () => {
   const shop = openShop();
-  const webhook = add(shop, 0).id;
+  const webhook = addWebhook(shop, 0).id;
   const error = "status 500";
-  report(shop, 1, { webhook, error });
+  sendReport(shop, 1, { webhook, error });
   shop.run([tick, tick]);
-  assert.equal(report(shop, 1, { webhook, error, accepted: true })?.failure?.tick, 2);
-  const recovered = report(shop, 1, { webhook, accepted: true });
+  assert.equal(sendReport(shop, 1, { webhook, error, accepted: true })?.failure?.tick, 2);
+  const recovered = sendReport(shop, 1, { webhook, accepted: true });
   assert.deepEqual([recovered?.failure, recovered?.delivered], [undefined, webhook]);
 });
 
 test("rotating a webhook's secret records the new and the previous secret, and keeps the delivery state", () => {
   const shop = openShop();
-  const webhook = add(shop, 0).id;
+  const webhook = addWebhook(shop, 0).id;
   const rotation = (sequence: number, overlapSeconds: number, id = webhook): Command => {
     return { kind: "rotate-webhook", id: inSession(sequence), webhook: id, overlapSeconds };
   };
-  const failing = report(shop, 1, { webhook, error: "status 401" });
+  const failing = sendReport(shop, 1, { webhook, error: "status 401" });
   const first = shop.runOne(rotation(1, 60));
   assert.ok(first.kind === "webhook-rotated");
   assert.deepEqual(first.webhook, {
@@ -124,7 +124,7 @@ test("rotating a webhook's secret records the new and the previous secret, and k
   assert.partialDeepStrictEqual(shop.runOne(rotation(1, 60)), { answer: { outcome: { reply: first } } });
   const { position: current } = shop.runOne(rotation(2, 0));
   shop.runOne({ kind: "resume-webhook", id: inSession(3), webhook });
-  assert.deepEqual(report(shop, 1, { webhook })?.rotation, { current, previous: 5, overlapEndsAt: at });
+  assert.deepEqual(sendReport(shop, 1, { webhook })?.rotation, { current, previous: 5, overlapEndsAt: at });
   assert.equal(shop.recomputedHash(), formatHash(counters(shop.market).hash));
   assert.partialDeepStrictEqual(shop.runOne(rotation(4, 0, position(99))), {
     refusal: { reason: "webhook-not-found" },
@@ -134,7 +134,7 @@ test("rotating a webhook's secret records the new and the previous secret, and k
 
 test("a market accepts at most 20 webhooks, and none under rules version 3", () => {
   const shop = openShop();
-  for (let i = 0; i < 20; i++) add(shop, i);
+  for (let i = 0; i < 20; i++) addWebhook(shop, i);
   const more: Command = { kind: "add-webhook", id: inSession(20), url };
   assert.partialDeepStrictEqual(shop.runOne(more), { refusal: { reason: "too-many-webhooks" } });
   const remove = (sequence: number) =>

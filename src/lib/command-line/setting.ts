@@ -17,7 +17,7 @@ export interface Setting<Value = unknown> extends Flag<Value> {
 export type Settings = Readonly<Record<string, Setting>>;
 
 /** Reads these settings from a front-end's configuration. A missing setting gets the default of its flag. */
-export function settingsOf<Own extends Settings>(settings: Own, config: object): FlagValues<Own> {
+export function readSettingValues<Own extends Settings>(settings: Own, config: object): FlagValues<Own> {
   const values = Object.entries(settings).map(([key, flag]) => [
     key,
     Reflect.get(config, key) ?? flag.default,
@@ -50,7 +50,7 @@ export const secretPlaceholder = "(hidden)";
 /**
  * A setting's effective value and its source, as `bazaar config` prints them. It contains no secret and no password.
  */
-export interface SettingInForce {
+export interface EffectiveSetting {
   /** The flag's name without the dashes or, for a setting that has no flag, the name of its environment variable. */
   readonly name: string;
   /** The value, or `null` if the setting is not set. */

@@ -4,7 +4,7 @@
  */
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { systemCode } from "../failure.ts";
+import { systemErrorCode } from "../failure.ts";
 
 export function syncDirectory(dir: string): void {
   const handle = openSync(dir, "r");
@@ -35,7 +35,7 @@ function makeSingleDirectory(level: string, mode: number | undefined): void {
   try {
     mkdirSync(level, mode);
   } catch (error) {
-    if (systemCode(error) !== "EEXIST") throw error;
+    if (systemErrorCode(error) !== "EEXIST") throw error;
   }
 }
 
@@ -44,6 +44,6 @@ function syncIfReadable(dir: string): void {
   try {
     syncDirectory(dir);
   } catch (error) {
-    if (systemCode(error) !== "EACCES") throw error;
+    if (systemErrorCode(error) !== "EACCES") throw error;
   }
 }

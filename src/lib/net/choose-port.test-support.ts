@@ -1,11 +1,11 @@
 import { internalHost, PortBlocks } from "./port-blocks.ts";
 
-const ports = new PortBlocks(Math.random);
+const portAllocator = new PortBlocks(Math.random);
 
 /**
  * Returns a free port, for tests that must know the port before they listen on it. The port stays reserved, so no
  * market and no other test picks it until this process exits.
  */
 export function choosePort(): Promise<number> {
-  return ports.choose(internalHost);
+  return portAllocator.choose(internalHost);
 }

@@ -7,7 +7,7 @@ import { preEncodedFrame } from "./frame.ts";
 import { wireLimits } from "./frame-limits.ts";
 import { Listener } from "./listener.ts";
 
-interface Pair {
+interface ConnectionPair {
   readonly dialled: Connection;
   readonly socket: Socket;
   /** The frames that arrived at the other side: kind and body. */
@@ -16,7 +16,7 @@ interface Pair {
   close(): Promise<void>;
 }
 
-async function pair(onFrame: () => void = () => {}): Promise<Pair> {
+async function connectPair(onFrame: () => void = () => {}): Promise<ConnectionPair> {
   const frames: { kind: number; body: Uint8Array }[] = [];
   const closed = Promise.withResolvers<void>();
   const listener = await Listener.open({ host: "127.0.0.1", port: 0 }, () => ({
@@ -40,7 +40,7 @@ test("frames arrive complete and in order, however the bytes are split", async (
   const done = Promise.withResolvers<void>();
   let arrived = 0;
   const lengths = [0, 1, 5, 70_000, 3, 1_000_000, 2];
-  const both = await pair(() => {
+  const both = await connectPair(() => {
     if (++arrived === lengths.length) done.resolve();
   });
   try {
@@ -58,7 +58,7 @@ test("frames arrive complete and in order, however the bytes are split", async (
 });
 
 test("a connection is closed when a received frame header declares a length above the size limit", async () => {
-  const both = await pair();
+  const both = await connectPair();
   try {
     const header = Buffer.alloc(5);
     header.writeUInt32LE(wireLimits.frameBytes + 1);
@@ -71,7 +71,7 @@ test("a connection is closed when a received frame header declares a length abov
 });
 
 test("sending a frame above the size limit throws", async () => {
-  const both = await pair();
+  const both = await connectPair();
   try {
     const tooLarge = new Uint8Array(wireLimits.frameBytes + 1);
     assert.throws(() => both.dialled.send(preEncodedFrame({ kind: 1 }), tooLarge), /exceeds the limit/);
@@ -81,7 +81,7 @@ test("sending a frame above the size limit throws", async () => {
 });
 
 test("`send` on a closed connection returns false", async () => {
-  const both = await pair();
+  const both = await connectPair();
   both.dialled.close();
   await both.closed;
   assert.equal(both.dialled.send(preEncodedFrame({ kind: 1 }), new Uint8Array(0)), false);

@@ -14,7 +14,7 @@ import type { Socket } from "node:net";
 import { assert } from "../assert.ts";
 import { ByteReader, ByteWriter, DecodeError } from "../bytes.ts";
 import { FaultQueue } from "./fault-queue.ts";
-import type { Outgoing } from "./frame.ts";
+import type { OutgoingFrame } from "./frame.ts";
 import { wireLimits } from "./frame-limits.ts";
 import { type FaultyLink, type LinkFault, linkFaults } from "./link-faults.ts";
 
@@ -40,11 +40,11 @@ export interface ConnectionEvents {
   closed(error: Error | undefined): void;
 }
 
-const headerBytes = 5;
+const frameHeaderBytes = 5;
 /** Writes up to this size are copied into a `Buffer`, which is cheap because Node takes small buffers from a pool. */
-const pooledBytes = 2_048;
+const pooledWriteBytesMax = 2_048;
 /** The socket is paused when an injected network fault holds back more than this many received bytes. */
-const heldReceivedBytes = 8 * 1024 * 1024;
+const heldReceivedBytesMax = 8 * 1024 * 1024;
 
 /** The queues that apply injected faults to a connection, one for each direction. */
 interface FaultQueues extends FaultyLink {
@@ -55,22 +55,22 @@ interface FaultQueues extends FaultyLink {
 export class Connection {
   readonly #socket: ByteStream;
   readonly #events: ConnectionEvents;
-  readonly #out = new ByteWriter(16 * 1024);
+  readonly #sendBuffer = new ByteWriter(16 * 1024);
   #flushScheduled = false;
   /**
    * The chunks received so far of an incomplete frame. The next two fields are their total size, and the size of the
    * complete frame.
    */
-  #partial: Buffer[] = [];
-  #partialBytes = 0;
-  #frameBytes = 0;
+  #partialFrameChunks: Buffer[] = [];
+  #partialFrameBytes = 0;
+  #expectedFrameBytes = 0;
   #error: Error | undefined;
   #closing = false;
   #closed = false;
   #peer: string | undefined;
-  #queues: FaultQueues | undefined;
+  #faultQueues: FaultQueues | undefined;
   /** True if the socket has closed, but the close is not reported yet because an injected fault has cut the link. */
-  #endHidden = false;
+  #isCloseHidden = false;
 
   /** `peer` is the name of the process at the other end, if that is already known. */
   constructor(socket: ByteStream, events: ConnectionEvents, peer?: string) {
@@ -82,7 +82,7 @@ export class Connection {
     // wait forever.
     socket.setKeepAlive?.(true, wireLimits.keepAliveMs);
     socket.on("data", (chunk: Buffer) => {
-      const queues = linkFaults.active ? this.#activeQueues() : undefined;
+      const queues = linkFaults.active ? this.#activeFaultQueues() : undefined;
       if (queues === undefined) this.#receive(chunk);
       else this.#receiveDelayed(queues, chunk);
     });
@@ -90,8 +90,9 @@ export class Connection {
       this.#error ??= error;
     });
     socket.on("close", () => {
-      if (this.#closing || !linkFaults.active || this.#activeQueues()?.receiving.isCut !== true) this.#end();
-      else this.#hideEnd();
+      if (this.#closing || !linkFaults.active || this.#activeFaultQueues()?.receiving.isCut !== true)
+        this.#reportClosed();
+      else this.#hideClose();
     });
   }
 
@@ -101,12 +102,12 @@ export class Connection {
 
   /** The number of bytes that wait to be sent. */
   get queuedBytes(): number {
-    const held = this.#queues === undefined ? 0 : this.#queues.sending.heldBytes;
-    return this.#out.length + this.#socket.writableLength + held;
+    const held = this.#faultQueues === undefined ? 0 : this.#faultQueues.sending.heldBytes;
+    return this.#sendBuffer.length + this.#socket.writableLength + held;
   }
 
   /** Set the name of the process at the other end. */
-  identify(peer: string): void {
+  setPeerName(peer: string): void {
     this.#peer = peer;
   }
 
@@ -115,7 +116,7 @@ export class Connection {
    * `wireLimits.queuedBytes` are already queued. A full queue means that the peer is not reading, so the caller must
    * stop sending.
    */
-  send<T>(frame: Outgoing<T>, value: T): boolean {
+  send<T>(frame: OutgoingFrame<T>, value: T): boolean {
     if (!this.sendWithNext(frame, value)) return false;
     if (!this.#flushScheduled) {
       this.#flushScheduled = true;
@@ -125,17 +126,17 @@ export class Connection {
   }
 
   /** Queues a frame to go out with the next `send`, so that this frame alone does not wake the peer. */
-  sendWithNext<T>({ kind, write }: Outgoing<T>, value: T): boolean {
+  sendWithNext<T>({ kind, write }: OutgoingFrame<T>, value: T): boolean {
     if (this.#closed || this.#socket.destroyed || this.queuedBytes > wireLimits.queuedBytes) {
       // While an injected link cut hides that the socket has closed, pretend that the frame was sent.
-      return this.#endHidden;
+      return this.#isCloseHidden;
     }
-    const out = this.#out;
+    const out = this.#sendBuffer;
     const start = out.length;
     out.u32(0);
     out.u8(kind);
     write(out, value);
-    const length = out.length - start - headerBytes;
+    const length = out.length - start - frameHeaderBytes;
     assert(length <= wireLimits.frameBytes, () => `a frame of ${length} bytes exceeds the limit`);
     out.patchU32(start, length);
     return true;
@@ -145,32 +146,32 @@ export class Connection {
     if (this.#closed) return;
     this.#closing = true;
     this.#error ??= error;
-    if (this.#endHidden) queueMicrotask(() => this.#end());
+    if (this.#isCloseHidden) queueMicrotask(() => this.#reportClosed());
     else this.#socket.destroy();
   }
 
-  #end(): void {
+  #reportClosed(): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.#endHidden = false;
-    if (this.#queues !== undefined) {
-      linkFaults.leave(this.#queues);
-      this.#queues.sending.clear();
-      this.#queues.receiving.clear();
+    this.#isCloseHidden = false;
+    if (this.#faultQueues !== undefined) {
+      linkFaults.removeFaultyLink(this.#faultQueues);
+      this.#faultQueues.sending.clear();
+      this.#faultQueues.receiving.clear();
     }
     this.#events.closed(this.#error);
   }
 
   #flush(): void {
     this.#flushScheduled = false;
-    const out = this.#out;
-    const queues = linkFaults.active ? this.#activeQueues() : undefined;
+    const out = this.#sendBuffer;
+    const queues = linkFaults.active ? this.#activeFaultQueues() : undefined;
     if (this.#closed || this.#socket.destroyed) {
       out.reset();
     } else if (queues !== undefined) {
       queues.sending.push(Buffer.from(out.peek()));
       out.reset();
-    } else if (out.length <= pooledBytes) {
+    } else if (out.length <= pooledWriteBytesMax) {
       // Most writes are small. Copying them is cheaper than allocating a new buffer for the writer each time.
       this.#socket.write(Buffer.from(out.peek()));
       out.reset();
@@ -181,18 +182,18 @@ export class Connection {
 
   #receive(chunk: Buffer): void {
     let bytes = chunk;
-    if (this.#partial.length > 0) {
-      this.#partial.push(chunk);
-      this.#partialBytes += chunk.length;
+    if (this.#partialFrameChunks.length > 0) {
+      this.#partialFrameChunks.push(chunk);
+      this.#partialFrameBytes += chunk.length;
       // Concatenate once, when the frame is complete. Doing so for every chunk would take quadratic time.
-      if (this.#partialBytes < this.#frameBytes) return;
-      bytes = Buffer.concat(this.#partial, this.#partialBytes);
+      if (this.#partialFrameBytes < this.#expectedFrameBytes) return;
+      bytes = Buffer.concat(this.#partialFrameChunks, this.#partialFrameBytes);
     }
     try {
-      const at = this.#dispatch(bytes);
+      const at = this.#dispatchFrames(bytes);
       if (this.#socket.destroyed) return;
-      this.#partial = at === bytes.length ? [] : [bytes.subarray(at)];
-      this.#partialBytes = bytes.length - at;
+      this.#partialFrameChunks = at === bytes.length ? [] : [bytes.subarray(at)];
+      this.#partialFrameBytes = bytes.length - at;
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.close(error);
@@ -200,32 +201,32 @@ export class Connection {
   }
 
   /** Deliver all complete frames. Returns the offset of the first incomplete one. */
-  #dispatch(bytes: Buffer): number {
+  #dispatchFrames(bytes: Buffer): number {
     // Use a plain `Uint8Array`: its subarrays are cheaper to create than a `Buffer`'s, and V8 optimises readers better
     // if they see only one array type.
     const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     let at = 0;
-    while (bytes.length - at >= headerBytes) {
+    while (bytes.length - at >= frameHeaderBytes) {
       const length = bytes.readUInt32LE(at);
       if (length > wireLimits.frameBytes)
         throw new DecodeError(`received a frame of ${length} bytes, which exceeds the limit`);
-      const start = at + headerBytes;
+      const start = at + frameHeaderBytes;
       if (bytes.length < start + length) {
-        this.#frameBytes = headerBytes + length;
+        this.#expectedFrameBytes = frameHeaderBytes + length;
         return at;
       }
       at = start + length;
       this.#events.frame(bytes[start - 1] as number, new ByteReader(plain, start, at));
       if (this.#socket.destroyed) return at;
     }
-    this.#frameBytes = headerBytes;
+    this.#expectedFrameBytes = frameHeaderBytes;
     return at;
   }
 
   /** Returns this connection's fault queues, or `undefined` if no injected fault applies to it. */
-  #activeQueues(): FaultQueues | undefined {
-    if (this.#queues !== undefined || this.#peer === undefined) return this.#queues;
-    const fault = linkFaults.of(this.#peer);
+  #activeFaultQueues(): FaultQueues | undefined {
+    if (this.#faultQueues !== undefined || this.#peer === undefined) return this.#faultQueues;
+    const fault = linkFaults.faultForPeer(this.#peer);
     if (fault === undefined) return undefined;
     const socket = this.#socket;
     const send = (bytes: Buffer): void => {
@@ -233,40 +234,40 @@ export class Connection {
     };
     const receive = (bytes: Buffer): void => {
       if (socket.destroyed) return;
-      if (socket.isPaused?.() && receiving.heldBytes <= heldReceivedBytes) socket.resume?.();
+      if (socket.isPaused?.() && receiving.heldBytes <= heldReceivedBytesMax) socket.resume?.();
       this.#receive(bytes);
     };
     const receiving = new FaultQueue(fault.receiving, receive, linkFaults.random);
     const sending = new FaultQueue(fault.sending, send, linkFaults.random);
     const setFault = (changed: LinkFault | undefined): void => this.#setFault(changed);
-    this.#queues = { peer: this.#peer, sending, receiving, setFault };
-    linkFaults.join(this.#queues);
-    return this.#queues;
+    this.#faultQueues = { peer: this.#peer, sending, receiving, setFault };
+    linkFaults.addFaultyLink(this.#faultQueues);
+    return this.#faultQueues;
   }
 
   #setFault(fault: LinkFault | undefined): void {
-    const queues = this.#queues;
+    const queues = this.#faultQueues;
     if (queues === undefined) return;
     if (fault === undefined) {
-      linkFaults.leave(queues);
-      this.#queues = undefined;
+      linkFaults.removeFaultyLink(queues);
+      this.#faultQueues = undefined;
     }
     queues.sending.setFault(fault?.sending);
     queues.receiving.setFault(fault?.receiving);
-    if (this.#endHidden && !queues.receiving.isCut) this.#end();
+    if (this.#isCloseHidden && !queues.receiving.isCut) this.#reportClosed();
   }
 
   #receiveDelayed({ receiving }: FaultQueues, chunk: Buffer): void {
     receiving.push(chunk);
-    if (receiving.heldBytes > heldReceivedBytes) this.#socket.pause?.();
+    if (receiving.heldBytes > heldReceivedBytesMax) this.#socket.pause?.();
   }
 
   /**
    * Hides the socket's close from the connection's owner, as a real network partition would. The close is reported when
    * the link is healed, without the original error.
    */
-  #hideEnd(): void {
-    this.#endHidden = true;
+  #hideClose(): void {
+    this.#isCloseHidden = true;
     this.#error = undefined;
   }
 }

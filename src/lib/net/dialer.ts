@@ -5,10 +5,10 @@
  */
 
 import type { ByteReader } from "../bytes.ts";
-import { systemCode } from "../failure.ts";
+import { systemErrorCode } from "../failure.ts";
 import type { Address } from "./address.ts";
 import { Connection } from "./connection.ts";
-import type { Outgoing } from "./frame.ts";
+import type { OutgoingFrame } from "./frame.ts";
 import { linkFaults } from "./link-faults.ts";
 import { memoryPortAt } from "./memory-link.ts";
 import { connectTo } from "./secure-link.ts";
@@ -31,7 +31,7 @@ export interface DialerEvents {
   refused(): void;
 }
 
-const backoffFirstMs = 10;
+const initialBackoffMs = 10;
 const backoffMaxMs = 200;
 /** How long to wait for a peer that neither accepts nor refuses a connection, because it is paused or cut off. */
 const dialTimeoutMs = 1_000;
@@ -41,8 +41,8 @@ export class Dialer {
   readonly #events: DialerEvents;
   #connection: Connection | undefined;
   #established = false;
-  #backoffMs = backoffFirstMs;
-  #timer: NodeJS.Timeout | undefined;
+  #backoffMs = initialBackoffMs;
+  #redialTimer: NodeJS.Timeout | undefined;
   #closed = false;
 
   constructor(address: DialedAddress, events: DialerEvents) {
@@ -56,7 +56,7 @@ export class Dialer {
   }
 
   /** Returns false and sends nothing if there is no connection or its queue is full. */
-  send<T>(frame: Outgoing<T>, value: T): boolean {
+  send<T>(frame: OutgoingFrame<T>, value: T): boolean {
     return this.#established && this.#connection?.send(frame, value) === true;
   }
 
@@ -67,20 +67,20 @@ export class Dialer {
 
   close(): void {
     this.#closed = true;
-    clearTimeout(this.#timer);
+    clearTimeout(this.#redialTimer);
     this.#connection?.close();
   }
 
   #dial(): void {
     const { name } = this.#address;
-    if (name !== undefined && linkFaults.hangs(name)) {
-      this.#timer = setTimeout(() => this.#ended(undefined), dialTimeoutMs);
+    if (name !== undefined && linkFaults.connectingHangs(name)) {
+      this.#redialTimer = setTimeout(() => this.#onConnectionEnded(undefined), dialTimeoutMs);
       return;
     }
     const onReady = (): void => {
       clearTimeout(timeout);
       this.#established = true;
-      this.#backoffMs = backoffFirstMs;
+      this.#backoffMs = initialBackoffMs;
       this.#events.connected(connection);
     };
     const socket = memoryPortAt(this.#address)?.connect(onReady) ?? connectTo(this.#address, onReady);
@@ -88,20 +88,20 @@ export class Dialer {
     const frame = (kind: number, body: ByteReader): void => this.#events.frame(kind, body);
     const closed = (error: Error | undefined): void => {
       clearTimeout(timeout);
-      this.#ended(error);
+      this.#onConnectionEnded(error);
     };
     const connection = new Connection(socket, { frame, closed }, name);
     this.#connection = connection;
   }
 
-  #ended(error: Error | undefined): void {
+  #onConnectionEnded(error: Error | undefined): void {
     const wasEstablished = this.#established;
     this.#established = false;
     this.#connection = undefined;
     if (this.#closed) return;
-    this.#timer = setTimeout(() => this.#dial(), this.#backoffMs);
+    this.#redialTimer = setTimeout(() => this.#dial(), this.#backoffMs);
     this.#backoffMs = Math.min(this.#backoffMs * 2, backoffMaxMs);
     if (wasEstablished) this.#events.lost();
-    else if (systemCode(error) === "ECONNREFUSED") this.#events.refused();
+    else if (systemErrorCode(error) === "ECONNREFUSED") this.#events.refused();
   }
 }

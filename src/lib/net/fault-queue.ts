@@ -6,7 +6,7 @@ import type { Random } from "../random.ts";
 import type { DirectionFault } from "./link-faults.ts";
 
 /** The extra delay of a lost packet: the minimum retransmission timeout of Linux. */
-const resendMs = 200;
+const retransmissionDelayMs = 200;
 /**
  * The estimated memory overhead of each held chunk. It is counted in `heldBytes`, so that many tiny chunks also hit the
  * caller's size limit.
@@ -27,9 +27,9 @@ export class FaultQueue {
   readonly #deliver: (bytes: Buffer) => void;
   readonly #random: Random;
   #fault: DirectionFault;
-  #held: HeldChunk[] = [];
-  /** How many elements of `#held` were delivered. */
-  #delivered = 0;
+  #heldChunks: HeldChunk[] = [];
+  /** How many elements of `#heldChunks` were delivered. */
+  #deliveredCount = 0;
   #heldBytes = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -50,10 +50,10 @@ export class FaultQueue {
   /** Queues `bytes` for delivery without copying them, so the caller must not change them afterwards. */
   push(bytes: Buffer): void {
     const { delayMs, loss } = this.#fault;
-    const lateMs = delayMs + (loss > 0 && this.#random() < loss ? resendMs : 0);
-    this.#held.push({ bytes, dueMs: performance.now() + lateMs });
+    const lateMs = delayMs + (loss > 0 && this.#random() < loss ? retransmissionDelayMs : 0);
+    this.#heldChunks.push({ bytes, dueMs: performance.now() + lateMs });
     this.#heldBytes += bytes.length + chunkOverheadBytes;
-    this.#run();
+    this.#deliverDueChunks();
   }
 
   /**
@@ -61,7 +61,7 @@ export class FaultQueue {
    */
   setFault(fault: DirectionFault | undefined): void {
     this.#fault = fault ?? noFault;
-    if (fault !== undefined) this.#run();
+    if (fault !== undefined) this.#deliverDueChunks();
     else this.#deliverUntil(Number.POSITIVE_INFINITY);
   }
 
@@ -69,39 +69,39 @@ export class FaultQueue {
   clear(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#held = [];
-    this.#delivered = 0;
+    this.#heldChunks = [];
+    this.#deliveredCount = 0;
     this.#heldBytes = 0;
   }
 
-  #run(): void {
+  #deliverDueChunks(): void {
     if (this.#fault.cut) return;
     const nowMs = performance.now();
     this.#deliverUntil(nowMs);
-    const next = this.#held[this.#delivered];
+    const next = this.#heldChunks[this.#deliveredCount];
     if (next === undefined || this.#timer !== undefined) return;
     this.#timer = setTimeout(
       () => {
         this.#timer = undefined;
-        this.#run();
+        this.#deliverDueChunks();
       },
       Math.ceil(next.dueMs - nowMs),
     );
   }
 
   #deliverUntil(dueMs: number): void {
-    for (let next = this.#held[this.#delivered]; next !== undefined && next.dueMs <= dueMs; ) {
-      this.#delivered++;
+    for (let next = this.#heldChunks[this.#deliveredCount]; next !== undefined && next.dueMs <= dueMs; ) {
+      this.#deliveredCount++;
       this.#heldBytes -= next.bytes.length + chunkOverheadBytes;
       this.#removeDelivered();
       this.#deliver(next.bytes);
-      next = this.#held[this.#delivered];
+      next = this.#heldChunks[this.#deliveredCount];
     }
   }
 
   #removeDelivered(): void {
-    if (this.#delivered < this.#held.length && this.#delivered < removalBatchSize) return;
-    this.#held.splice(0, this.#delivered);
-    this.#delivered = 0;
+    if (this.#deliveredCount < this.#heldChunks.length && this.#deliveredCount < removalBatchSize) return;
+    this.#heldChunks.splice(0, this.#deliveredCount);
+    this.#deliveredCount = 0;
   }
 }

@@ -9,7 +9,7 @@ export interface Frame<T> extends Codec<T> {
 }
 
 /** The parts of a `Frame` that are needed for sending: its type code and its encoder. */
-export type Outgoing<T> = Pick<Frame<T>, "kind" | "write">;
+export type OutgoingFrame<T> = Pick<Frame<T>, "kind" | "write">;
 
 /** Declares a kind of frame whose body is encoded with the codec `content`. Decoding fails if bytes are left over. */
 export function frame<T>(kind: number, content: Codec<T>): Frame<T> {
@@ -22,7 +22,7 @@ export function frame<T>(kind: number, content: Codec<T>): Frame<T> {
 }
 
 /** Returns a frame type with the same code that takes an already encoded body, and sends those bytes unchanged. */
-export function preEncodedFrame({ kind }: { readonly kind: number }): Outgoing<Uint8Array> {
+export function preEncodedFrame({ kind }: { readonly kind: number }): OutgoingFrame<Uint8Array> {
   return { kind, write: (body, bytes) => body.raw(bytes) };
 }
 

@@ -16,26 +16,26 @@ import { Listener } from "./listener.ts";
 const aToB = { from: "a", to: "b" };
 const bToA = { from: "b", to: "a" };
 
-function rule(t: TestContext, rules: Partial<LinkRules>): void {
+function injectLinkRules(t: TestContext, rules: Partial<LinkRules>): void {
   linkFaults.set("a", { ...noLinkRules, ...rules });
-  t.after(heal);
+  t.after(healLinks);
 }
 
-function heal(): void {
+function healLinks(): void {
   linkFaults.set("a", noLinkRules);
 }
 
 /** Records the kind of each frame that arrives, and lets a test wait for a given kind. */
-class Arrivals {
+class ReceivedFrames {
   readonly kinds: number[] = [];
   readonly #waiting = new Map<number, () => void>();
 
-  take(kind: number): void {
+  record(kind: number): void {
     this.kinds.push(kind);
     this.#waiting.get(kind)?.();
   }
 
-  async of(kind: number): Promise<void> {
+  async waitForKind(kind: number): Promise<void> {
     if (this.kinds.includes(kind)) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#waiting.set(kind, resolve);
@@ -43,104 +43,104 @@ class Arrivals {
   }
 }
 
-interface Link {
+interface TestLink {
   readonly socket: Socket;
   readonly connection: Connection;
   /** The listening side of the same connection. */
   readonly accepted: Connection;
   /** The frames that have arrived at the connecting side. */
-  readonly arrived: Arrivals;
+  readonly arrived: ReceivedFrames;
   readonly closed: Promise<Error | undefined>;
 }
 
-interface World {
+interface TestServer {
   /** Opens another connection. The frames of all connections arrive in `arrived`. */
-  dial(peer?: string): Promise<Link>;
-  readonly arrived: Arrivals;
+  dial(peer?: string): Promise<TestLink>;
+  readonly arrived: ReceivedFrames;
   readonly port: number;
 }
 
-async function world(t: TestContext): Promise<World> {
-  const arrived = new Arrivals();
+async function startTestServer(t: TestContext): Promise<TestServer> {
+  const arrived = new ReceivedFrames();
   let accepted = Promise.withResolvers<Connection>();
   const listener = await Listener.open({ host: "127.0.0.1", port: 0 }, (connection) => {
     accepted.resolve(connection);
-    return { frame: (kind) => arrived.take(kind), closed: () => undefined };
+    return { frame: (kind) => arrived.record(kind), closed: () => undefined };
   });
   t.after(() => listener.close());
-  const dial = async (peer?: string): Promise<Link> => {
+  const dial = async (peer?: string): Promise<TestLink> => {
     accepted = Promise.withResolvers();
     const socket = connect({ host: "127.0.0.1", port: listener.port });
     await once(socket, "connect");
-    const here = new Arrivals();
+    const here = new ReceivedFrames();
     const { promise: closed, resolve } = Promise.withResolvers<Error | undefined>();
-    const connection = new Connection(socket, { frame: (kind) => here.take(kind), closed: resolve }, peer);
+    const connection = new Connection(socket, { frame: (kind) => here.record(kind), closed: resolve }, peer);
     t.after(() => connection.close());
     return { socket, connection, accepted: await accepted.promise, arrived: here, closed };
   };
   return { dial, arrived, port: listener.port };
 }
 
-const frame = (connection: Connection, kind: number): boolean =>
+const sendEmptyFrame = (connection: Connection, kind: number): boolean =>
   connection.send(preEncodedFrame({ kind }), new Uint8Array(0));
 
 test("frames sent over a cut link are held back, and arrive in order when the link is healed", async (t) => {
-  const { dial, arrived } = await world(t);
+  const { dial, arrived } = await startTestServer(t);
   const [cut, other] = [await dial("b"), await dial()];
-  rule(t, { cuts: [aToB, bToA] });
-  assert.ok(frame(cut.connection, 1) && frame(cut.connection, 2));
+  injectLinkRules(t, { cuts: [aToB, bToA] });
+  assert.ok(sendEmptyFrame(cut.connection, 1) && sendEmptyFrame(cut.connection, 2));
   await Promise.resolve();
-  frame(cut.connection, 3);
-  frame(other.connection, 99);
-  await arrived.of(99);
+  sendEmptyFrame(cut.connection, 3);
+  sendEmptyFrame(other.connection, 99);
+  await arrived.waitForKind(99);
   assert.deepEqual(arrived.kinds, [99]);
-  heal();
-  frame(cut.connection, 4);
-  await arrived.of(4);
+  healLinks();
+  sendEmptyFrame(cut.connection, 4);
+  await arrived.waitForKind(4);
   assert.deepEqual(arrived.kinds, [99, 1, 2, 3, 4]);
   assert.equal(cut.connection.queuedBytes, 0);
 });
 
 test("cutting one direction of a link does not block frames in the other direction", async (t) => {
-  const { dial, arrived } = await world(t);
+  const { dial, arrived } = await startTestServer(t);
   const link = await dial("b");
-  rule(t, { cuts: [aToB] });
-  frame(link.connection, 1);
-  frame(link.accepted, 2);
-  await link.arrived.of(2);
+  injectLinkRules(t, { cuts: [aToB] });
+  sendEmptyFrame(link.connection, 1);
+  sendEmptyFrame(link.accepted, 2);
+  await link.arrived.waitForKind(2);
   assert.deepEqual(arrived.kinds, []);
 
-  rule(t, { cuts: [bToA] });
-  await arrived.of(1);
+  injectLinkRules(t, { cuts: [bToA] });
+  await arrived.waitForKind(1);
   const received = once(link.socket, "data");
-  frame(link.accepted, 3);
-  frame(link.connection, 4);
-  await Promise.all([arrived.of(4), received]);
+  sendEmptyFrame(link.accepted, 3);
+  sendEmptyFrame(link.connection, 4);
+  await Promise.all([arrived.waitForKind(4), received]);
   assert.deepEqual(link.arrived.kinds, [2]);
-  heal();
+  healLinks();
   assert.deepEqual(link.arrived.kinds, [2, 3]);
 });
 
 test("an injected cut starts to affect an accepted connection once the peer's name is known", async (t) => {
-  const { dial, arrived } = await world(t);
+  const { dial, arrived } = await startTestServer(t);
   const link = await dial();
-  rule(t, { cuts: [aToB, bToA] });
-  frame(link.accepted, 1);
-  await link.arrived.of(1);
-  link.accepted.identify("b");
-  frame(link.accepted, 2);
+  injectLinkRules(t, { cuts: [aToB, bToA] });
+  sendEmptyFrame(link.accepted, 1);
+  await link.arrived.waitForKind(1);
+  link.accepted.setPeerName("b");
+  sendEmptyFrame(link.accepted, 2);
   const other = await dial();
-  frame(other.connection, 99);
-  await arrived.of(99);
+  sendEmptyFrame(other.connection, 99);
+  await arrived.waitForKind(99);
   assert.deepEqual(link.arrived.kinds, [1]);
-  heal();
-  await link.arrived.of(2);
+  healLinks();
+  await link.arrived.waitForKind(2);
 });
 
 test("a cut link buffers no more data than a normal connection, and delivers all of it when healed", async (t) => {
-  const { dial, arrived } = await world(t);
+  const { dial, arrived } = await startTestServer(t);
   const link = await dial("b");
-  rule(t, { cuts: [aToB] });
+  injectLinkRules(t, { cuts: [aToB] });
   const large = new Uint8Array(8 * 1024 * 1024);
   let taken = 0;
   while (link.connection.send(preEncodedFrame({ kind: 1 }), large)) {
@@ -149,47 +149,47 @@ test("a cut link buffers no more data than a normal connection, and delivers all
     await Promise.resolve();
   }
   assert.equal(taken, Math.floor(wireLimits.queuedBytes / large.length));
-  heal();
+  healLinks();
   await once(link.socket, "drain");
-  frame(link.connection, 2);
-  await arrived.of(2);
+  sendEmptyFrame(link.connection, 2);
+  await arrived.waitForKind(2);
   assert.deepEqual(arrived.kinds, [...new Array<number>(taken).fill(1), 2]);
 });
 
 test("a cut link stops reading from the socket when its buffer is full", async (t) => {
-  const { dial } = await world(t);
+  const { dial } = await startTestServer(t);
   const link = await dial("b");
-  rule(t, { cuts: [bToA] });
+  injectLinkRules(t, { cuts: [bToA] });
   const paused = Promise.withResolvers<void>();
   link.socket.on("pause", () => paused.resolve());
   const large = new Uint8Array(wireLimits.frameBytes);
   link.accepted.send(preEncodedFrame({ kind: 1 }), large);
-  frame(link.accepted, 2);
+  sendEmptyFrame(link.accepted, 2);
   await paused.promise;
   assert.deepEqual(link.arrived.kinds, []);
-  heal();
-  await link.arrived.of(2);
+  healLinks();
+  await link.arrived.waitForKind(2);
   assert.deepEqual(link.arrived.kinds, [1, 2]);
 });
 
 test("if the peer disconnects while the link is cut, the close is reported only after the link is healed", async (t) => {
-  const { dial } = await world(t);
+  const { dial } = await startTestServer(t);
   const link = await dial("b");
-  rule(t, { cuts: [bToA] });
+  injectLinkRules(t, { cuts: [bToA] });
   const gone = once(link.socket, "close");
   link.accepted.close();
   await gone;
   assert.equal(link.connection.closed, false);
-  assert.ok(frame(link.connection, 1), "what is sent to it is lost, and nobody knows");
-  heal();
+  assert.ok(sendEmptyFrame(link.connection, 1), "what is sent to it is lost, and nobody knows");
+  healLinks();
   assert.equal(await link.closed, undefined);
-  assert.equal(frame(link.connection, 2), false);
+  assert.equal(sendEmptyFrame(link.connection, 2), false);
 });
 
 test("a connection closed locally during a link cut reports its close, whether or not the peer has disconnected", async (t) => {
-  const { dial } = await world(t);
+  const { dial } = await startTestServer(t);
   const [open, ended] = [await dial("b"), await dial("b")];
-  rule(t, { cuts: [aToB, bToA] });
+  injectLinkRules(t, { cuts: [aToB, bToA] });
   open.connection.close();
   await open.closed;
   const gone = once(ended.socket, "close");
@@ -201,7 +201,7 @@ test("a connection closed locally during a link cut reports its close, whether o
 });
 
 /** Starts a `Dialer` for the address, and records its events (connected, lost, refused). */
-function dialled(t: TestContext, address: DialedAddress) {
+function startRecordingDialer(t: TestContext, address: DialedAddress) {
   const connected = Promise.withResolvers<void>();
   const refused = Promise.withResolvers<void>();
   const seen: string[] = [];
@@ -222,7 +222,7 @@ function dialled(t: TestContext, address: DialedAddress) {
 }
 
 /** Returns a port on which nothing listens. */
-async function deadPort(): Promise<number> {
+async function unusedPort(): Promise<number> {
   const empty = await Listener.open({ host: "127.0.0.1", port: 0 }, () => assert.fail("nobody dials"));
   const { port } = empty;
   await empty.close();
@@ -234,54 +234,54 @@ for (const [what, cut] of [
   ["from the peer", bToA],
 ] as const) {
   test(`a connection attempt hangs while the link ${what} is cut, and completes after it is healed`, async (t) => {
-    const { port } = await world(t);
-    const emptyPort = await deadPort();
+    const { port } = await startTestServer(t);
+    const emptyPort = await unusedPort();
     const address = { host: "127.0.0.1", port };
-    rule(t, { cuts: [cut] });
-    const there = dialled(t, { ...address, name: "b" });
-    const nowhere = dialled(t, { ...address, port: emptyPort, name: "b" });
+    injectLinkRules(t, { cuts: [cut] });
+    const there = startRecordingDialer(t, { ...address, name: "b" });
+    const nowhere = startRecordingDialer(t, { ...address, port: emptyPort, name: "b" });
     const others = [
-      dialled(t, { ...address, name: "c" }).connected,
-      dialled(t, { ...address, port: emptyPort }).refused,
+      startRecordingDialer(t, { ...address, name: "c" }).connected,
+      startRecordingDialer(t, { ...address, port: emptyPort }).refused,
     ];
     await Promise.all(others);
     assert.deepEqual([there.seen, nowhere.seen], [[], []]);
-    heal();
+    healLinks();
     await Promise.all([there.connected, nowhere.refused]);
   });
 }
 
 test("a dialer does not report a refused connection while the link is cut", async (t) => {
-  const address = { host: "127.0.0.1", port: await deadPort() };
-  const behind = dialled(t, { ...address, name: "b" });
-  rule(t, { cuts: [aToB, bToA] });
+  const address = { host: "127.0.0.1", port: await unusedPort() };
+  const behind = startRecordingDialer(t, { ...address, name: "b" });
+  injectLinkRules(t, { cuts: [aToB, bToA] });
   // After two later dialers were refused, the first attempt of `behind` has certainly been refused too.
-  await dialled(t, address).refused;
-  await dialled(t, address).refused;
+  await startRecordingDialer(t, address).refused;
+  await startRecordingDialer(t, address).refused;
   assert.deepEqual(behind.seen, []);
-  heal();
+  healLinks();
   assert.deepEqual(behind.seen, [], "it is dialled again first");
   await behind.refused;
 });
 
 test("an injected slow link delays frames in both directions without reordering them", async (t) => {
-  const { dial, arrived } = await world(t);
+  const { dial, arrived } = await startTestServer(t);
   const link = await dial("b");
   const delayMs = 40;
-  rule(t, { slows: [{ name: "a", delayMs, loss: 0.2 }] });
+  injectLinkRules(t, { slows: [{ name: "a", delayMs, loss: 0.2 }] });
   const began = performance.now();
   const kinds = Array.from({ length: 50 }, (_, i) => i + 1);
   for (const kind of kinds) {
-    frame(link.connection, kind);
+    sendEmptyFrame(link.connection, kind);
     await Promise.resolve();
   }
-  await arrived.of(50);
+  await arrived.waitForKind(50);
   assert.deepEqual(arrived.kinds, kinds);
   const thereMs = performance.now() - began;
   // Timers use a coarser clock than `performance.now`.
   assert.ok(thereMs >= delayMs - 1, `${thereMs} ms`);
-  frame(link.accepted, 1);
-  await link.arrived.of(1);
+  sendEmptyFrame(link.accepted, 1);
+  await link.arrived.waitForKind(1);
   const bothMs = performance.now() - began;
   assert.ok(bothMs >= 2 * delayMs - 2, `${bothMs} ms`);
 });

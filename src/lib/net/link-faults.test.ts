@@ -6,56 +6,59 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { FaultQueue } from "./fault-queue.ts";
-import { faultOf, LinkFaults, type LinkRules, noLinkRules } from "./link-faults.ts";
+import { LinkFaults, type LinkRules, linkFaultBetween, noLinkRules } from "./link-faults.ts";
 
 const noFault = { cut: false, delayMs: 0, loss: 0 };
-const cutOff = { ...noFault, cut: true };
+const cutFault = { ...noFault, cut: true };
 
 test("a one-way link cut blocks sending at one process and receiving at the other, and affects no other link", () => {
   const oneWay: LinkRules = { ...noLinkRules, cuts: [{ from: "a", to: "b" }] };
-  assert.deepEqual(faultOf(oneWay, "a", "b"), { sending: cutOff, receiving: noFault });
-  assert.deepEqual(faultOf(oneWay, "b", "a"), { sending: noFault, receiving: cutOff });
-  assert.equal(faultOf(oneWay, "a", "c"), undefined);
-  assert.equal(faultOf(oneWay, "c", "b"), undefined);
+  assert.deepEqual(linkFaultBetween(oneWay, "a", "b"), { sending: cutFault, receiving: noFault });
+  assert.deepEqual(linkFaultBetween(oneWay, "b", "a"), { sending: noFault, receiving: cutFault });
+  assert.equal(linkFaultBetween(oneWay, "a", "c"), undefined);
+  assert.equal(linkFaultBetween(oneWay, "c", "b"), undefined);
   const bothWays: LinkRules = { ...oneWay, cuts: [...oneWay.cuts, { from: "b", to: "a" }] };
-  assert.deepEqual(faultOf(bothWays, "a", "b"), { sending: cutOff, receiving: cutOff });
+  assert.deepEqual(linkFaultBetween(bothWays, "a", "b"), { sending: cutFault, receiving: cutFault });
 });
 
 test("an injected delay is applied to both directions by the slow process only, not again by its peers", () => {
   const rules: LinkRules = { ...noLinkRules, slows: [{ name: "a", delayMs: 30, loss: 0.1 }] };
   const slow = { cut: false, delayMs: 30, loss: 0.1 };
-  assert.deepEqual(faultOf(rules, "a", "b"), { sending: slow, receiving: slow });
-  assert.equal(faultOf(rules, "b", "a"), undefined);
+  assert.deepEqual(linkFaultBetween(rules, "a", "b"), { sending: slow, receiving: slow });
+  assert.equal(linkFaultBetween(rules, "b", "a"), undefined);
   const alsoCut: LinkRules = { ...rules, cuts: [{ from: "b", to: "a" }] };
-  assert.deepEqual(faultOf(alsoCut, "a", "b"), { sending: slow, receiving: { ...slow, cut: true } });
+  assert.deepEqual(linkFaultBetween(alsoCut, "a", "b"), { sending: slow, receiving: { ...slow, cut: true } });
 });
 
 test("setting link rules replaces the previous ones, and connection attempts hang if either direction is cut", () => {
   const faults = new LinkFaults(() => 0);
   assert.equal(faults.active, false);
   faults.set("a", { ...noLinkRules, cuts: [{ from: "b", to: "a" }] });
-  assert.deepEqual([faults.active, faults.hangs("b"), faults.hangs("c")], [true, true, false]);
+  assert.deepEqual(
+    [faults.active, faults.connectingHangs("b"), faults.connectingHangs("c")],
+    [true, true, false],
+  );
   faults.set("a", { ...noLinkRules, cuts: [{ from: "a", to: "c" }] });
-  assert.deepEqual([faults.hangs("b"), faults.hangs("c")], [false, true]);
+  assert.deepEqual([faults.connectingHangs("b"), faults.connectingHangs("c")], [false, true]);
   faults.set("a", { ...noLinkRules, slows: [{ name: "a", delayMs: 5, loss: 0 }] });
-  assert.deepEqual([faults.active, faults.hangs("c")], [true, false]);
+  assert.deepEqual([faults.active, faults.connectingHangs("c")], [true, false]);
   faults.set("a", noLinkRules);
-  assert.deepEqual([faults.active, faults.of("a")], [false, undefined]);
+  assert.deepEqual([faults.active, faults.faultForPeer("a")], [false, undefined]);
 });
 
-const fault = fc.record({
+const arbitraryFault = fc.record({
   cut: fc.boolean(),
   delayMs: fc.constantFrom(0, 1, 50),
   loss: fc.constantFrom(0, 0.5),
 });
-const step = fc.oneof(
+const arbitraryQueueAction = fc.oneof(
   fc.constant({ kind: "push" } as const),
-  fc.record({ kind: fc.constant("setFault" as const), fault }),
+  fc.record({ kind: fc.constant("setFault" as const), fault: arbitraryFault }),
 );
 
 test("a fault queue delivers every chunk in order, whatever sequence of cuts, delays and losses is injected", () => {
   fc.assert(
-    fc.property(fault, fc.array(step, { maxLength: 60 }), (first, steps) => {
+    fc.property(arbitraryFault, fc.array(arbitraryQueueAction, { maxLength: 60 }), (first, steps) => {
       const passed: number[] = [];
       let dice = 0;
       const random = (): number => (dice++ % 2) * 0.9;

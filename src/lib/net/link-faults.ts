@@ -1,6 +1,6 @@
 /**
  * Injected network faults, for teaching and tests: links that are cut or slow. The supervisor sends each process the
- * link rules that concern it. `faultOf` derives from them the faults of the connection to one peer, and `Connection`
+ * link rules that concern it. `linkFaultBetween` derives from them the faults of the connection to one peer, and `Connection`
  * applies those faults. This needs no special permissions and works on every operating system.
  *
  * A cut link simulates a partition, not a closed socket. Data is held back, as TCP would retransmit it, and arrives
@@ -58,7 +58,7 @@ export interface LinkFault {
  * cut is applied at both ends, because the two processes receive the rules at different times. A delay is applied only
  * by the slow process, once in each direction.
  */
-export function faultOf(rules: LinkRules, self: string, peer: string): LinkFault | undefined {
+export function linkFaultBetween(rules: LinkRules, self: string, peer: string): LinkFault | undefined {
   const cuts = (from: string, to: string): boolean =>
     rules.cuts.some((cut) => cut.from === from && cut.to === to);
   const slow = rules.slows.find(({ name }) => name === self);
@@ -80,14 +80,14 @@ export class LinkFaults {
   /** Decides which packets are lost. */
   readonly random: Random;
   #active = false;
-  #self = "";
+  #ownName = "";
   #rules = noLinkRules;
-  readonly #faults = new Map<string, LinkFault | undefined>();
+  readonly #faultsByPeer = new Map<string, LinkFault | undefined>();
   /**
    * The connections with a fault, which are notified of new rules. Other connections check for a fault themselves while
    * `active` is true.
    */
-  readonly #faulty = new Set<FaultyLink>();
+  readonly #faultyLinks = new Set<FaultyLink>();
 
   constructor(random: Random) {
     this.random = random;
@@ -99,33 +99,34 @@ export class LinkFaults {
   }
 
   /** Returns the current injected fault of connections to `peer`, if there is one. */
-  of(peer: string): LinkFault | undefined {
+  faultForPeer(peer: string): LinkFault | undefined {
     if (!this.#active) return undefined;
-    if (!this.#faults.has(peer)) this.#faults.set(peer, faultOf(this.#rules, this.#self, peer));
-    return this.#faults.get(peer);
+    if (!this.#faultsByPeer.has(peer))
+      this.#faultsByPeer.set(peer, linkFaultBetween(this.#rules, this.#ownName, peer));
+    return this.#faultsByPeer.get(peer);
   }
 
   /** Whether attempts to connect to `peer` must hang, because the link is cut in at least one direction. */
-  hangs(peer: string): boolean {
-    const fault = this.of(peer);
+  connectingHangs(peer: string): boolean {
+    const fault = this.faultForPeer(peer);
     return fault !== undefined && (fault.sending.cut || fault.receiving.cut);
   }
 
   /** Replaces all link rules, and updates the affected connections. `self` is the name of this process. */
   set(self: string, rules: LinkRules): void {
-    this.#self = self;
+    this.#ownName = self;
     this.#rules = rules;
     this.#active = rules.cuts.length > 0 || rules.slows.length > 0;
-    this.#faults.clear();
-    for (const link of [...this.#faulty]) link.setFault(this.of(link.peer));
+    this.#faultsByPeer.clear();
+    for (const link of [...this.#faultyLinks]) link.setFault(this.faultForPeer(link.peer));
   }
 
-  join(link: FaultyLink): void {
-    this.#faulty.add(link);
+  addFaultyLink(link: FaultyLink): void {
+    this.#faultyLinks.add(link);
   }
 
-  leave(link: FaultyLink): void {
-    this.#faulty.delete(link);
+  removeFaultyLink(link: FaultyLink): void {
+    this.#faultyLinks.delete(link);
   }
 }
 

@@ -6,7 +6,7 @@ import type { Address } from "./address.ts";
 import { type ByteStream, Connection } from "./connection.ts";
 import { connectionLimitFor } from "./connection-limit.ts";
 import { memoryPortAt } from "./memory-link.ts";
-import { secureServer } from "./secure-link.ts";
+import { createSecureServer } from "./secure-link.ts";
 import { closeServer, listen, portOf } from "./server-socket.ts";
 
 /**
@@ -15,10 +15,10 @@ import { closeServer, listen, portOf } from "./server-socket.ts";
  */
 const connectionsMax = 256;
 /** File descriptors kept in reserve for a replica's log, database and outgoing connections. */
-const reservedFiles = 128;
+const reservedFileDescriptors = 128;
 
 /** Handles the frames of an accepted connection. */
-export interface Acceptor {
+export interface ConnectionHandler {
   frame(kind: number, body: ByteReader): void;
   closed(): void;
 }
@@ -39,14 +39,14 @@ export class Listener {
    */
   static async open(
     address: Address,
-    accept: (connection: Connection) => Acceptor,
+    accept: (connection: Connection) => ConnectionHandler,
     openFilesMax?: number,
   ): Promise<Listener> {
-    const server = address.key === undefined ? createServer() : secureServer(address.key);
+    const server = address.key === undefined ? createServer() : createSecureServer(address.key);
     const listener = new Listener(server, address);
-    server.maxConnections = connectionLimitFor(openFilesMax, reservedFiles, connectionsMax);
+    server.maxConnections = connectionLimitFor(openFilesMax, reservedFileDescriptors, connectionsMax);
     const onSocket = (socket: ByteStream): void => {
-      let acceptor: Acceptor | undefined;
+      let acceptor: ConnectionHandler | undefined;
       const connection = new Connection(socket, {
         frame: (kind, body) => acceptor?.frame(kind, body),
         closed: () => {

@@ -17,8 +17,8 @@ export class MemorySocket extends EventEmitter {
   /** The number of written bytes that the other end has not received yet. */
   writableLength = 0;
   readonly peer: MemorySocket;
-  #written: Uint8Array[] = [];
-  #deliveries = 0;
+  #undeliveredChunks: Uint8Array[] = [];
+  #deliveriesThisTurn = 0;
 
   /** If no `peer` is given, the constructor creates the other end too. */
   constructor(peer?: MemorySocket) {
@@ -30,9 +30,9 @@ export class MemorySocket extends EventEmitter {
   write(bytes: Uint8Array): void {
     if (this.destroyed) return;
     this.writableLength += bytes.length;
-    if (this.#written.push(bytes) > 1) return;
-    if (this.#deliveries++ === 0) setImmediate(this.#beginTurn);
-    if (this.#deliveries <= deliveriesPerTurn) queueMicrotask(this.#deliver);
+    if (this.#undeliveredChunks.push(bytes) > 1) return;
+    if (this.#deliveriesThisTurn++ === 0) setImmediate(this.#resetDeliveryCount);
+    if (this.#deliveriesThisTurn <= deliveriesPerTurn) queueMicrotask(this.#deliver);
     else setImmediate(this.#deliver);
   }
 
@@ -46,13 +46,13 @@ export class MemorySocket extends EventEmitter {
     });
   }
 
-  readonly #beginTurn = (): void => {
-    this.#deliveries = 0;
+  readonly #resetDeliveryCount = (): void => {
+    this.#deliveriesThisTurn = 0;
   };
 
   readonly #deliver = (): void => {
-    const written = this.#written;
-    this.#written = [];
+    const written = this.#undeliveredChunks;
+    this.#undeliveredChunks = [];
     this.writableLength = 0;
     for (const { buffer, byteOffset, length } of written)
       if (!this.peer.destroyed) this.peer.emit("data", Buffer.from(buffer, byteOffset, length));
@@ -83,15 +83,16 @@ class MemoryPort {
   }
 }
 
-const ports = new Map<string, MemoryPort>();
-const keyOf = ({ host, port }: Address): string => `${host}:${port}`;
+const memoryPortsByAddress = new Map<string, MemoryPort>();
+const addressKey = ({ host, port }: Address): string => `${host}:${port}`;
 
 /**
  * From now on, this process connects to `address` through memory instead of TCP. It must itself listen on that address.
  * Other processes still connect by TCP.
  */
 export function linkInMemory(address: Address): void {
-  ports.set(keyOf(address), new MemoryPort());
+  memoryPortsByAddress.set(addressKey(address), new MemoryPort());
 }
 
-export const memoryPortAt = (address: Address): MemoryPort | undefined => ports.get(keyOf(address));
+export const memoryPortAt = (address: Address): MemoryPort | undefined =>
+  memoryPortsByAddress.get(addressKey(address));

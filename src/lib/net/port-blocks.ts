@@ -6,7 +6,7 @@
 
 import { createServer } from "node:net";
 import { usageFailure } from "../command-line/command-failure.ts";
-import { systemCode } from "../failure.ts";
+import { systemErrorCode } from "../failure.ts";
 import { readTextFile } from "../files/text-file.ts";
 import { integerBetween, type Random } from "../random.ts";
 import { closeServer, listen } from "./server-socket.ts";
@@ -16,16 +16,16 @@ export const internalHost = "127.0.0.1";
 
 const lowestPort = 20_000;
 const highestPort = 32_000;
-const blockSize = 64;
+const portsPerBlock = 64;
 const attemptsMax = 500;
 
 /** Tries to listen on the port. Returns the operating system's error code, or `undefined` if the port is free. */
-export async function portProblem(host: string, port: number): Promise<string | undefined> {
+export async function probePortError(host: string, port: number): Promise<string | undefined> {
   const server = createServer();
   try {
     await listen(server, { host, port });
   } catch (error) {
-    return systemCode(error) ?? String(error);
+    return systemErrorCode(error) ?? String(error);
   }
   await closeServer(server);
   return undefined;
@@ -65,7 +65,7 @@ function portRange(): readonly [number, number] {
 export class PortBlocks {
   readonly #random: Random;
   /** The ports of the current block that were not tried yet. */
-  #untried: number[] = [];
+  #untriedPorts: number[] = [];
 
   constructor(random: Random) {
     this.#random = random;
@@ -74,10 +74,10 @@ export class PortBlocks {
   /** A free port that was not chosen before and is not `except`. */
   async choose(host: string, except?: number): Promise<number> {
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const port = this.#untried.shift();
-      if (port === undefined) await this.#takeBlock(except);
+      const port = this.#untriedPorts.shift();
+      if (port === undefined) await this.#reserveBlock(except);
       else if (port !== except) {
-        const problem = await portProblem(host, port);
+        const problem = await probePortError(host, port);
         if (problem === undefined) return port;
         if (problem === "EADDRNOTAVAIL" || problem === "ENOTFOUND")
           throw usageFailure(
@@ -93,11 +93,11 @@ export class PortBlocks {
    * Picks a random block of ports and reserves it. Does nothing if the block's first port is in use or equals `except`;
    * the caller then tries again.
    */
-  async #takeBlock(except: number | undefined): Promise<void> {
+  async #reserveBlock(except: number | undefined): Promise<void> {
     const [low, high] = portRange();
-    const blocks = Math.floor((high - low) / blockSize);
-    const first = low + blockSize * integerBetween(this.#random, 0, blocks - 1);
+    const blocks = Math.floor((high - low) / portsPerBlock);
+    const first = low + portsPerBlock * integerBetween(this.#random, 0, blocks - 1);
     if (first === except || !(await reservePort(first))) return;
-    this.#untried = Array.from({ length: blockSize - 1 }, (_, i) => first + 1 + i);
+    this.#untriedPorts = Array.from({ length: portsPerBlock - 1 }, (_, i) => first + 1 + i);
   }
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { RestingTimer } from "./resting-timer.ts";
 
-function timerOf(t: TestContext, restMs: number) {
+function setUpMockedTimer(t: TestContext, restMs: number) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   let nowMs = 0;
   const ticks: number[] = [];
@@ -19,19 +19,19 @@ function timerOf(t: TestContext, restMs: number) {
 }
 
 test("a RestingTimer with a busy owner ticks at its regular interval, however often wake is called", (t) => {
-  const { timer, ticks, passUntil } = timerOf(t, 0);
+  const { timer, ticks, passUntil } = setUpMockedTimer(t, 0);
   passUntil(35, () => timer.wake());
   assert.deepEqual(ticks, [10, 20, 30]);
 });
 
 test("an idle RestingTimer sleeps slightly longer than its owner asked, because Node timers may fire early", (t) => {
-  const { ticks, passUntil } = timerOf(t, 48.5);
+  const { ticks, passUntil } = setUpMockedTimer(t, 48.5);
   passUntil(115);
   assert.deepEqual(ticks, [10, 60, 110]);
 });
 
 test("wake makes an idle RestingTimer tick within one interval, and further calls do not postpone that tick", (t) => {
-  const { timer, ticks, passUntil } = timerOf(t, 100);
+  const { timer, ticks, passUntil } = setUpMockedTimer(t, 100);
   passUntil(30);
   assert.equal(timer.isResting, true);
   timer.wake();
@@ -41,7 +41,7 @@ test("wake makes an idle RestingTimer tick within one interval, and further call
 });
 
 test("a RestingTimer that is closed from inside its tick callback never ticks again", (t) => {
-  const { timer, owner, ticks, passUntil } = timerOf(t, 100);
+  const { timer, owner, ticks, passUntil } = setUpMockedTimer(t, 100);
   passUntil(10);
   owner.tick = () => {
     ticks.push(-1);

@@ -13,7 +13,7 @@ export interface RestingTimerOwner {
 const earlyFiringMs = 1;
 
 export class RestingTimer {
-  readonly #everyMs: number;
+  readonly #busyIntervalMs: number;
   readonly #owner: RestingTimerOwner;
   #timer: NodeJS.Timeout;
   #isResting = false;
@@ -21,7 +21,7 @@ export class RestingTimer {
 
   /** `everyMs` is the interval between ticks while the owner is busy. */
   constructor(everyMs: number, owner: RestingTimerOwner) {
-    this.#everyMs = everyMs;
+    this.#busyIntervalMs = everyMs;
     this.#owner = owner;
     this.#timer = setTimeout(this.#tick, everyMs);
   }
@@ -35,7 +35,7 @@ export class RestingTimer {
     if (!this.#isResting) return;
     this.#isResting = false;
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(this.#tick, this.#everyMs);
+    this.#timer = setTimeout(this.#tick, this.#busyIntervalMs);
   }
 
   close(): void {
@@ -49,7 +49,7 @@ export class RestingTimer {
     this.#owner.tick();
     if (this.#closed) return;
     const restMs = Math.ceil(this.#owner.restMs()) + earlyFiringMs;
-    this.#isResting = restMs > this.#everyMs;
-    this.#timer = setTimeout(this.#tick, Math.max(restMs, this.#everyMs));
+    this.#isResting = restMs > this.#busyIntervalMs;
+    this.#timer = setTimeout(this.#tick, Math.max(restMs, this.#busyIntervalMs));
   };
 }

@@ -13,7 +13,7 @@ const hello = { cluster: "c", role: "frontend", name: "frontend-1", id: 0, incar
  * Starts a listener that requires the pre-shared key, and records the process name in each hello frame that it
  * receives.
  */
-async function listening(t: { after(act: () => Promise<void>): void }) {
+async function startSecureListener(t: { after(act: () => Promise<void>): void }) {
   const names: string[] = [];
   const heard = Promise.withResolvers<void>();
   const listener = await Listener.open({ host: "127.0.0.1", port: 0, key }, () => ({
@@ -28,7 +28,7 @@ async function listening(t: { after(act: () => Promise<void>): void }) {
 }
 
 test("a peer with the correct pre-shared key can send frames over TLS", async (t) => {
-  const { port, names, heard } = await listening(t);
+  const { port, names, heard } = await startSecureListener(t);
   const dialer = new Dialer(
     { host: "127.0.0.1", port, key },
     {
@@ -44,7 +44,7 @@ test("a peer with the correct pre-shared key can send frames over TLS", async (t
 });
 
 test("a peer with the wrong pre-shared key, or without TLS, can neither receive nor send frames", async (t) => {
-  const { port, names } = await listening(t);
+  const { port, names } = await startSecureListener(t);
   const stranger = connectTo({ host: "127.0.0.1", port, key: other }, () => assert.fail("it has connected"));
   const plain = connect({ host: "127.0.0.1", port });
   plain.end("GET / HTTP/1.1\r\n\r\n");

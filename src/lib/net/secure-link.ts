@@ -8,23 +8,23 @@ import { connect, type Server, type Socket } from "node:net";
 import type * as Tls from "node:tls";
 import type { Address } from "./address.ts";
 
-const tls = (): typeof Tls => process.getBuiltinModule("node:tls");
+const loadTls = (): typeof Tls => process.getBuiltinModule("node:tls");
 
 /** Cipher suites with forward secrecy: recorded traffic stays secret even if the pre-shared key leaks later. */
 const ciphers = "ECDHE-PSK-CHACHA20-POLY1305:DHE-PSK-AES256-GCM-SHA384";
 /** The newest TLS version for which Node supports pre-shared keys with these cipher suites. */
-const maxVersion = "TLSv1.2";
-const identity = "bazaar";
+const maxTlsVersion = "TLSv1.2";
+const pskIdentity = "bazaar";
 
 /** Connects to an address. Calls `onReady` when data can be exchanged. */
 export function connectTo({ host, port, key }: Address, onReady: () => void): Socket {
   if (key === undefined) return connect({ host, port }).once("connect", onReady);
   const psk = Buffer.from(key, "hex");
-  const pskCallback = () => ({ psk, identity });
+  const pskCallback = () => ({ psk, identity: pskIdentity });
   // There is no certificate to check: knowing the pre-shared key proves the server's identity.
   const checkServerIdentity = () => undefined;
-  return tls()
-    .connect({ host, port, ciphers, maxVersion, pskCallback, checkServerIdentity })
+  return loadTls()
+    .connect({ host, port, ciphers, maxVersion: maxTlsVersion, pskCallback, checkServerIdentity })
     .once("secureConnect", onReady);
 }
 
@@ -32,10 +32,10 @@ export function connectTo({ host, port, key }: Address, onReady: () => void): So
  * Creates a TLS server that emits `secureConnection` for peers that know the pre-shared `key`, and closes all other
  * connections.
  */
-export function secureServer(key: string): Server {
+export function createSecureServer(key: string): Server {
   const psk = Buffer.from(key, "hex");
-  const pskCallback = (_socket: unknown, given: string) => (given === identity ? psk : null);
-  const server = tls().createServer({ ciphers, maxVersion, pskCallback });
+  const pskCallback = (_socket: unknown, given: string) => (given === pskIdentity ? psk : null);
+  const server = loadTls().createServer({ ciphers, maxVersion: maxTlsVersion, pskCallback });
   // Ignore failed handshakes: each affects only its own connection, which Node closes.
   server.on("tlsClientError", () => {});
   return server;

@@ -21,7 +21,7 @@ export interface ThreadData<Data> {
 }
 
 /** The first code that a thread runs. It is plain JavaScript, because no module can be loaded from `sources` yet. */
-const bootstrap = `
+const threadBootstrapCode = `
   const { registerHooks } = require("node:module");
   const { entry, sources } = require("node:worker_threads").workerData;
   registerHooks({
@@ -40,7 +40,7 @@ const bootstrap = `
 `;
 
 /** The JavaScript of each module, keyed by URL. Each file is read only once, so all threads run the same code. */
-const sources = new Map<string, string>();
+const sourcesByUrl = new Map<string, string>();
 
 /**
  * Preloads the source files of a thread that may start much later, because an upgrade may replace the files in the
@@ -54,8 +54,8 @@ export function preloadThreadSources(entry: URL): void {
 export function startThread<Data>(entry: URL, data: Data, resourceLimits: ResourceLimits): Worker {
   const { href } = entry;
   addSources(href);
-  const workerData: ThreadData<Data> = { entry: href, sources, data };
-  return new Worker(bootstrap, { eval: true, workerData, resourceLimits });
+  const workerData: ThreadData<Data> = { entry: href, sources: sourcesByUrl, data };
+  return new Worker(threadBootstrapCode, { eval: true, workerData, resourceLimits });
 }
 
 /**
@@ -63,12 +63,12 @@ export function startThread<Data>(entry: URL, data: Data, resourceLimits: Resour
  * followed, because stripping the types removes them.
  */
 function addSources(url: string): void {
-  if (sources.has(url)) return;
+  if (sourcesByUrl.has(url)) return;
   const text = readFileSync(new URL(url), "utf8");
   // Append the same `sourceURL` comment as Node does when it strips types. If the texts differed, worker threads and
   // main threads would evict each other's entries from the compile cache.
   const source = url.endsWith(".ts") ? `${stripTypes(text)}\n\n//# sourceURL=${url}` : text;
-  sources.set(url, source);
+  sourcesByUrl.set(url, source);
   for (const [, path = ""] of source.matchAll(/^\s*(?:import|export)\b[^"]*"(\.[^"]+\.[jt]s)";/gm)) {
     addSources(new URL(path, url).href);
   }

@@ -9,21 +9,21 @@ import { join } from "node:path";
 
 /** A cached file begins with the digest of its contents, so that a file truncated by a power failure is detected. */
 const digestLength = 64;
-const digestOf = (text: string): string => hash("sha256", text, "hex");
+const sha256Hex = (text: string): string => hash("sha256", text, "hex");
 
 /** Returns JavaScript with unchanged line numbers. Throws a SyntaxError if the source is not valid TypeScript. */
 export function stripTypes(source: string): string {
   const directory = getCompileCacheDir();
-  const file = directory === undefined ? undefined : join(directory, `${digestOf(source)}.js`);
+  const file = directory === undefined ? undefined : join(directory, `${sha256Hex(source)}.js`);
   const cached = file === undefined ? undefined : readCached(file);
   if (cached !== undefined) return cached;
-  const javascript = stripQuietly(source);
+  const javascript = stripTypesWithoutWarning(source);
   if (file !== undefined) writeCached(file, javascript);
   return javascript;
 }
 
 /** Strips types without Node's "experimental" warning, which would appear in every command that opens a store. */
-function stripQuietly(source: string): string {
+function stripTypesWithoutWarning(source: string): string {
   const emitWarning = Reflect.get(process, "emitWarning");
   process.emitWarning = () => {};
   try {
@@ -37,7 +37,7 @@ function readCached(file: string): string | undefined {
   try {
     const text = readFileSync(file, "utf8");
     const javascript = text.slice(digestLength);
-    return digestOf(javascript) === text.slice(0, digestLength) ? javascript : undefined;
+    return sha256Hex(javascript) === text.slice(0, digestLength) ? javascript : undefined;
   } catch {
     return undefined;
   }
@@ -46,7 +46,7 @@ function readCached(file: string): string | undefined {
 function writeCached(file: string, javascript: string): void {
   const temporary = `${file}.${process.pid}`;
   try {
-    writeFileSync(temporary, digestOf(javascript) + javascript, { mode: 0o600 });
+    writeFileSync(temporary, sha256Hex(javascript) + javascript, { mode: 0o600 });
     renameSync(temporary, file);
   } catch {
     // The disk may be full or read-only. The next process strips the types again.

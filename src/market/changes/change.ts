@@ -24,14 +24,14 @@ export interface PersonalRow {
   readonly reference?: string;
 }
 
-export interface ShownChange {
+export interface RenderedChange {
   /** Distinguishes the change from others of its kind at the same position. */
   readonly number: number;
   /** The change's own JSON properties, without the enclosing braces. */
   readonly details?: string;
 }
 
-interface ShownRow {
+interface RenderContext {
   readonly position: Position;
   readonly at: number;
   /** The extra JSON properties that the same command's other changes add to its order (see `orderFields` below). */
@@ -43,7 +43,7 @@ interface ChangeBehaviour<T> {
   readonly personal: string | undefined;
   movements(change: T): readonly StockMovement[];
   /** Renders the change for the feed. */
-  show(change: T, renderer: Renderer, row: ShownRow): ShownChange;
+  show(change: T, renderer: Renderer, row: RenderContext): RenderedChange;
   /** Fields that the feed adds to an order of the same command, as JSON without braces. */
   orderFields?(change: T): string | undefined;
   /**

@@ -90,7 +90,7 @@ export const personalRowAt = <Field extends string>(
   field: Field,
 ): PersonalRow => (of as Record<Field, PersonalRow>)[field];
 
-export function personalRow(schema: PersonalFields, of: AnyChange): PersonalRow | undefined {
+export function personalRowOf(schema: PersonalFields, of: AnyChange): PersonalRow | undefined {
   const field = schema.personalField(of);
   return field === undefined ? undefined : personalRowAt(of, field);
 }
@@ -99,13 +99,13 @@ export function personalRow(schema: PersonalFields, of: AnyChange): PersonalRow 
  * Returns a copy of a journal row without the customer's name and references in the rows whose positions are in
  * `erased`.
  */
-export function journalWithout(
+export function eraseFromJournalRow(
   schema: PersonalFields,
   row: JournalRow,
   erased: ReadonlySet<Position>,
 ): JournalRow {
   const entries = row.entries.map((entry) => {
-    const personal = personalRow(schema, entry);
+    const personal = personalRowOf(schema, entry);
     if (personal === undefined || !erased.has(personal.position)) return entry;
     return { ...entry, [schema.personalField(entry) as string]: withoutCustomer(personal) };
   });

@@ -2,10 +2,10 @@
 import { eventFields, type OrderEvent, type RecordedEvent } from "../tables/order-events.ts";
 import { withCommitted } from "../tables/order-line.ts";
 import { metadataForApi } from "../values/metadata.ts";
-import { change, type JournalRow, type ShownChange } from "./change.ts";
+import { change, type JournalRow, type RenderedChange } from "./change.ts";
 import { fulfillmentForApi, refundForApi } from "./shown-order.ts";
 
-function renderEvent(name: string, number: number, fields: object): ShownChange {
+function renderEvent(name: string, number: number, fields: object): RenderedChange {
   return { number, details: `"${name}":${JSON.stringify({ number, ...fields })}` };
 }
 
@@ -73,13 +73,13 @@ export const eventChanges = [
   orderChanged,
 ] as const;
 
-const kinds = new Set(eventChanges.map(({ name }) => name));
+const eventKindNames = new Set(eventChanges.map(({ name }) => name));
 
 /** Extracts the order events, such as fulfillments and refunds, from these journal rows. */
-export function eventsIn(journal: readonly JournalRow[]): readonly OrderEvent[] {
+export function orderEventsIn(journal: readonly JournalRow[]): readonly OrderEvent[] {
   const events: OrderEvent[] = [];
   for (const { position, at, entries } of journal)
     for (const entry of entries)
-      if (kinds.has(entry.kind)) events.push({ ...(entry as RecordedEvent), position, at });
+      if (eventKindNames.has(entry.kind)) events.push({ ...(entry as RecordedEvent), position, at });
   return events;
 }

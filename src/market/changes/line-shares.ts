@@ -8,7 +8,7 @@ import type { OrderRow } from "../tables/rows.ts";
 
 export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-export const chargedAmount = (adjustments: readonly Adjustment[] = []): number =>
+export const sumOfAdjustments = (adjustments: readonly Adjustment[] = []): number =>
   sum(adjustments.map(({ amountMinor, included }) => (included ? 0 : amountMinor)));
 
 /**
@@ -46,7 +46,7 @@ interface LineAmounts {
  */
 export function lineAmounts({ lines, details }: PricedLines): readonly LineAmounts[] {
   const amountOf = (kind: Adjustment["kind"], line?: number): number =>
-    chargedAmount(
+    sumOfAdjustments(
       details?.adjustments?.filter((each) => each.kind === kind && each.line === line && !each.of),
     );
   const weights = (values: readonly number[]): readonly number[] =>
@@ -63,7 +63,7 @@ export function lineAmounts({ lines, details }: PricedLines): readonly LineAmoun
   });
 }
 
-export const lineShares = (order: PricedLines): readonly number[] =>
+export const amountsPaidPerLine = (order: PricedLines): readonly number[] =>
   lineAmounts(order).map(({ share }) => share);
 
 /**

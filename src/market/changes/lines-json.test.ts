@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { itemId } from "../../lib/units.ts";
-import { linesJson } from "./lines-json.ts";
+import { createLinesSerializer } from "./lines-json.ts";
 
 test("the JSON cache for order lines never returns the text of a line that differs in any field", () => {
   // Numbers that differ by a large power of two share a cache slot.
@@ -13,6 +13,6 @@ test("the JSON cache for order lines never returns the text of a line that diffe
     quantity: number,
     priceMinor: number,
   });
-  const toJson = linesJson((each) => [JSON.stringify(each)]);
+  const toJson = createLinesSerializer((each) => [JSON.stringify(each)]);
   fc.assert(fc.property(fc.array(line), (lines) => assert.equal(toJson(lines), JSON.stringify(lines))));
 });

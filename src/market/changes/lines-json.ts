@@ -20,7 +20,7 @@ const quantityStride = 1_031;
  * Creates a function that writes order lines as JSON, with its own cache. `piecesOf` returns one line's JSON in pieces,
  * and must depend only on the line.
  */
-export function linesJson(
+export function createLinesSerializer(
   piecesOf: (line: OrderLine) => readonly string[],
 ): (lines: readonly OrderLine[]) => string {
   const cache = new Array<CachedLine | undefined>(cacheSlotCount).fill(undefined);

@@ -3,18 +3,18 @@ import { test } from "node:test";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { Adjustment } from "../tables/order-details.ts";
 import type { OrderRow, ReturnRow } from "../tables/rows.ts";
-import { lineShares } from "./line-shares.ts";
+import { amountsPaidPerLine } from "./line-shares.ts";
 import { adjustmentsProblem, defaultRefund, grandTotal, refundableAmount } from "./order-amounts.ts";
 
 const id = itemId(1);
-const when = { position: position(3), at: 0 };
+const positionAndTime = { position: position(3), at: 0 };
 const discount = (amount: number): Adjustment => ({ kind: "discount", amountMinor: -amount });
 
 function orderOf(prices: readonly number[], adjustments: readonly Adjustment[], quantity = 1): OrderRow {
   const lines = prices.map((priceMinor) => ({ id, name: "Lamp", quantity, priceMinor }));
   const totalMinor = prices.reduce((sum, price) => sum + price * quantity, 0);
   return {
-    ...when,
+    ...positionAndTime,
     number: orderNumber(0),
     side: "buy",
     shape: "lines",
@@ -50,7 +50,7 @@ test("discounts and taxes are spread over an order's lines in proportion to thei
   ];
   for (const [prices, adjustments, shares, paid] of cases) {
     const order = orderOf(prices, adjustments);
-    assert.deepEqual([lineShares(order), grandTotal(order)], [shares, paid]);
+    assert.deepEqual([amountsPaidPerLine(order), grandTotal(order)], [shares, paid]);
   }
 });
 
@@ -60,14 +60,16 @@ test("the refunds for returning a line one unit at a time add up exactly to the 
   const returns: ReturnRow[] = [];
   for (const refundMinor of [33, 33, 34]) {
     assert.equal(defaultRefund({ order, returns }, lines), refundMinor);
-    returns.push({ ...when, order: order.number, lines, restocked: true, refundMinor });
+    returns.push({ ...positionAndTime, order: order.number, lines, restocked: true, refundMinor });
   }
   assert.equal(refundableAmount({ order, returns }), 0);
 });
 
 test("the default refund for a return is capped at the amount that has not been refunded yet", () => {
   const order = orderOf([25], []);
-  const events = [{ ...when, kind: "order-refunded", order: order.number, refundMinor: 20 }] as const;
+  const events = [
+    { ...positionAndTime, kind: "order-refunded", order: order.number, refundMinor: 20 },
+  ] as const;
   assert.equal(defaultRefund({ order, events }, [{ line: 0, quantity: 1 }]), 5);
 });
 

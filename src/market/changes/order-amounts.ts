@@ -6,7 +6,7 @@ import { present } from "../../lib/assert.ts";
 import type { Adjustment } from "../tables/order-details.ts";
 import type { LineQuantities, OrderEvent, RefundTarget } from "../tables/order-events.ts";
 import type { OrderHistory, OrderRow, ReturnRow } from "../tables/rows.ts";
-import { chargedAmount, lineShares, shareOfUnits, sum } from "./line-shares.ts";
+import { amountsPaidPerLine, shareOfUnits, sum, sumOfAdjustments } from "./line-shares.ts";
 
 type PricedOrder = Pick<OrderRow, "lines" | "totalMinor" | "details">;
 
@@ -14,7 +14,7 @@ type PricedOrder = Pick<OrderRow, "lines" | "totalMinor" | "details">;
  * Returns what the buyer has paid: the price of the lines plus all adjustments, such as shipping, taxes and discounts.
  */
 export const grandTotal = ({ totalMinor, details }: PricedOrder): number =>
-  totalMinor + chargedAmount(details?.adjustments);
+  totalMinor + sumOfAdjustments(details?.adjustments);
 
 /** Returns the problem if the adjustments are invalid for these lines. */
 export function adjustmentsProblem(
@@ -23,9 +23,9 @@ export function adjustmentsProblem(
 ): "unknown-line" | "negative-total" | "total-too-large" | "exceeds-shipping" | undefined {
   if (adjustments.some(({ line = 0 }) => line >= lines.length)) return "unknown-line";
   const shipping = adjustments.filter(({ kind, of }) => kind === "shipping" || (kind === "discount" && of));
-  if (chargedAmount(shipping) < 0) return "exceeds-shipping";
-  if (totalMinor + chargedAmount(adjustments) < 0) return "negative-total";
-  const charges = chargedAmount(adjustments.filter(({ kind }) => kind !== "discount"));
+  if (sumOfAdjustments(shipping) < 0) return "exceeds-shipping";
+  if (totalMinor + sumOfAdjustments(adjustments) < 0) return "negative-total";
+  const charges = sumOfAdjustments(adjustments.filter(({ kind }) => kind !== "discount"));
   return Number.isSafeInteger(totalMinor + charges) ? undefined : "total-too-large";
 }
 
@@ -48,7 +48,8 @@ export interface RefundStep extends RefundTarget, Pick<ReturnRow, "position" | "
   readonly texts?: { readonly reference?: string };
 }
 
-const totalOf = (steps: readonly RefundStep[]): number => sum(steps.map(({ refundMinor }) => refundMinor));
+const sumOfRefunds = (steps: readonly RefundStep[]): number =>
+  sum(steps.map(({ refundMinor }) => refundMinor));
 
 /**
  * Returns an order's refunds and reversals of refunds, oldest first. A cancellation counts as a refund of everything
@@ -72,13 +73,13 @@ export function refundSteps({
   const rows = [...returns, ...events].sort((a, b) => a.position - b.position);
   for (const row of rows) if (!("afterCancellation" in row)) add(row);
   if (cancellation === undefined) return steps;
-  const refundMinor = grandTotal(order) - totalOf(steps);
+  const refundMinor = grandTotal(order) - sumOfRefunds(steps);
   steps.push({ ...cancellation, kind: "cancellation", refundId: ++lastId, refundMinor });
   for (const row of rows) if ("afterCancellation" in row) add(row);
   return steps;
 }
 
-export const refundedTotal = (history: OrderHistory): number => totalOf(refundSteps(history));
+export const refundedTotal = (history: OrderHistory): number => sumOfRefunds(refundSteps(history));
 
 /** Returns the amount that can still be refunded. */
 export const refundableAmount = (history: OrderHistory): number =>
@@ -87,7 +88,7 @@ export const refundableAmount = (history: OrderHistory): number =>
 /** Returns the default refund for returning these units. No line may be listed twice. */
 export function defaultRefund(history: OrderHistory, lines: LineQuantities): number {
   const { order, returns = [] } = history;
-  const shares = lineShares(order);
+  const shares = amountsPaidPerLine(order);
   const earlier = Map.groupBy(
     returns.flatMap((row) => row.lines),
     ({ line }) => line,

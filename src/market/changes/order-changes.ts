@@ -9,7 +9,7 @@ import type { OrderChanges, OrderRow, OrderState, ReturnRow } from "../tables/ro
 import { orderRow, returnedFields, returnRows } from "../tables/rows.ts";
 import type { JournalRow } from "./change.ts";
 import { change, changesIn } from "./change.ts";
-import { lineOfUnits, orderUnits, remainingCommittedParts } from "./order-units.ts";
+import { lineOfUnits, remainingCommittedParts, unitsByLine } from "./order-units.ts";
 import { returnForApi } from "./shown-order.ts";
 
 /** Returns, for each line of an order, how many units have not been returned. */
@@ -80,7 +80,7 @@ export function remainingLines(
   changes: Pick<OrderChanges, "returns" | "events">,
 ): readonly OrderLine[] {
   if (changes.returns === undefined) return order.lines;
-  return orderUnits({ ...changes, order }).map(({ fulfilled, unfulfilled }, line) =>
+  return unitsByLine({ ...changes, order }).map(({ fulfilled, unfulfilled }, line) =>
     lineOfUnits(order, line, [...fulfilled, ...unfulfilled]),
   );
 }

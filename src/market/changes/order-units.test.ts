@@ -4,7 +4,7 @@ import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { OrderEvent } from "../tables/order-events.ts";
 import type { OrderHistory, OrderRow, ReturnRow } from "../tables/rows.ts";
 import { remainingLines } from "./order-changes.ts";
-import { fulfillmentOf, remainingCommittedParts } from "./order-units.ts";
+import { fulfillmentStateOf, remainingCommittedParts } from "./order-units.ts";
 
 const id = itemId(1);
 const from = ["A", "B"].map((location) => ({ location, quantity: 1 }));
@@ -19,22 +19,22 @@ const order: OrderRow = {
   details: { shipping: [{ line: 0, items: [id] }] },
 };
 const unit = { line: 0, id, quantity: 1 };
-const step = (at: number) => ({ order: order.number, position: position(at), at });
-const ship = (at: number): OrderEvent => ({
-  ...step(at),
+const eventFieldsAt = (at: number) => ({ order: order.number, position: position(at), at });
+const shipmentAt = (at: number): OrderEvent => ({
+  ...eventFieldsAt(at),
   kind: "order-fulfilled",
   id: at,
   lines: [unit],
   moved: [],
 });
-const undo = (at: number, of: number): OrderEvent => ({
-  ...step(at),
+const undoShipmentAt = (at: number, of: number): OrderEvent => ({
+  ...eventFieldsAt(at),
   kind: "fulfillment-cancelled",
   id: of,
   moved: [],
 });
-const giveBack = (at: number, fulfilled?: true): ReturnRow => ({
-  ...step(at),
+const returnAt = (at: number, fulfilled?: true): ReturnRow => ({
+  ...eventFieldsAt(at),
   restocked: true,
   lines: [{ ...unit, ...(fulfilled && { fulfilled }) }],
 });
@@ -47,13 +47,13 @@ test("for a line taken from two locations, shipments, undone shipments and retur
     kept: string,
   ][] = [
     [{}, "unfulfilled", "AB", "AB"],
-    [{ events: [ship(4)] }, "partial", "B", "AB"],
-    [{ events: [ship(4), ship(5)] }, "fulfilled", "", "AB"],
-    [{ events: [ship(4), undo(5, 4)] }, "unfulfilled", "AB", "AB"],
-    [{ events: [ship(4), ship(5), undo(6, 4)] }, "partial", "A", "AB"],
-    [{ events: [ship(4)], returns: [giveBack(5, true)] }, "partial", "B", "B"],
-    [{ events: [ship(5)], returns: [giveBack(4)] }, "fulfilled", "", "A"],
-    [{ returns: [giveBack(4), giveBack(5)] }, undefined, "", ""],
+    [{ events: [shipmentAt(4)] }, "partial", "B", "AB"],
+    [{ events: [shipmentAt(4), shipmentAt(5)] }, "fulfilled", "", "AB"],
+    [{ events: [shipmentAt(4), undoShipmentAt(5, 4)] }, "unfulfilled", "AB", "AB"],
+    [{ events: [shipmentAt(4), shipmentAt(5), undoShipmentAt(6, 4)] }, "partial", "A", "AB"],
+    [{ events: [shipmentAt(4)], returns: [returnAt(5, true)] }, "partial", "B", "B"],
+    [{ events: [shipmentAt(5)], returns: [returnAt(4)] }, "fulfilled", "", "A"],
+    [{ returns: [returnAt(4), returnAt(5)] }, undefined, "", ""],
   ];
   const places = (parts: readonly { readonly location?: string }[] = []): string =>
     parts.map(({ location }) => location).join("");
@@ -61,7 +61,7 @@ test("for a line taken from two locations, shipments, undone shipments and retur
     const history = { order, ...changes };
     assert.deepEqual(
       [
-        fulfillmentOf(history),
+        fulfillmentStateOf(history),
         places(remainingCommittedParts(history)),
         places(remainingLines(order, changes)[0]?.from),
       ],

@@ -15,24 +15,24 @@ interface UnitRange {
   readonly fulfillment?: number;
 }
 
-type Ranges = readonly UnitRange[];
+type UnitRanges = readonly UnitRange[];
 
 /**
  * The unshipped and the shipped units of one line, each as ascending ranges without returned units. A line that needs
  * no shipping has only unfulfilled units.
  */
 export interface LineUnits {
-  unfulfilled: Ranges;
-  fulfilled: Ranges;
+  unfulfilled: UnitRanges;
+  fulfilled: UnitRanges;
   /** Whether any unit was returned after it was shipped. */
   hasShippedReturns: boolean;
 }
 
-export const countUnits = (ranges: Ranges): number =>
+export const countUnits = (ranges: UnitRanges): number =>
   ranges.reduce((sum, { start, end }) => sum + end - start, 0);
 
 /** Splits the ranges into the lowest `count` units and the rest. */
-export function splitUnits(ranges: Ranges, count: number): readonly [low: Ranges, high: Ranges] {
+export function splitUnits(ranges: UnitRanges, count: number): readonly [low: UnitRanges, high: UnitRanges] {
   const low: UnitRange[] = [];
   const high: UnitRange[] = [];
   let left = count;
@@ -45,7 +45,7 @@ export function splitUnits(ranges: Ranges, count: number): readonly [low: Ranges
   return [low, high];
 }
 
-const mergeRanges = (first: Ranges, second: Ranges): Ranges =>
+const mergeRanges = (first: UnitRanges, second: UnitRanges): UnitRanges =>
   [...first, ...second].sort((a, b) => a.start - b.start);
 
 /**
@@ -69,13 +69,13 @@ function unitsBookedAt(order: OrderRow, line: number, location: string): UnitRan
 /** Splits a line's unshipped units into those that a fulfilment takes, and the rest. */
 export function unitsToShip(
   order: OrderRow,
-  unshipped: Ranges,
+  unshipped: UnitRanges,
   { line, quantity }: { readonly line: number; readonly quantity: number },
   location: string | undefined,
-): readonly [shipped: Ranges, rest: Ranges] {
+): readonly [shipped: UnitRanges, rest: UnitRanges] {
   if (location === undefined) return splitUnits(unshipped, quantity);
   const { start, end } = unitsBookedAt(order, line, location);
-  const between = (low: number, high: number): Ranges =>
+  const between = (low: number, high: number): UnitRanges =>
     unshipped
       .map((range) => ({ start: Math.max(range.start, low), end: Math.min(range.end, high) }))
       .filter((range) => range.start < range.end);
@@ -84,7 +84,11 @@ export function unitsToShip(
   return [mergeRanges(shipped, []), mergeRanges(rest, [])];
 }
 
-function fulfill(units: LineUnits, [shipped, rest]: readonly [Ranges, Ranges], fulfillment: number): void {
+function markAsShipped(
+  units: LineUnits,
+  [shipped, rest]: readonly [UnitRanges, UnitRanges],
+  fulfillment: number,
+): void {
   units.unfulfilled = rest;
   units.fulfilled = mergeRanges(
     units.fulfilled,
@@ -111,7 +115,7 @@ function removeReturnedUnits(units: LineUnits, quantity: number, isFulfilled = f
  * Replays an order's fulfillments and returns, to find each line's shipped and unshipped units. A cancellation is
  * ignored.
  */
-export function orderUnits({
+export function unitsByLine({
   order,
   returns = [],
   events = [],
@@ -130,20 +134,24 @@ export function orderUnits({
         removeReturnedUnits(of(line), quantity, fulfilled);
     else if (step.kind === "order-fulfilled")
       for (const each of step.lines)
-        fulfill(of(each.line), unitsToShip(order, of(each.line).unfulfilled, each, step.location), step.id);
+        markAsShipped(
+          of(each.line),
+          unitsToShip(order, of(each.line).unfulfilled, each, step.location),
+          step.id,
+        );
     else if (step.kind === "fulfillment-cancelled") for (const units of all) undoFulfillment(units, step.id);
   }
   return all;
 }
 
 /** Returns a line that contains only these units, with their components and locations. */
-export function lineOfUnits(order: OrderRow, line: number, ranges: Ranges): OrderLine {
+export function lineOfUnits(order: OrderRow, line: number, ranges: UnitRanges): OrderLine {
   const whole = present(order.lines[line], "a line of the order");
   return joinLines(ranges.map(({ start, end }) => sliceLine(whole, start, end)))[0] ?? sliceLine(whole, 0, 0);
 }
 
 /** Returns the items, quantities and locations that are committed to these units of a line until they are shipped. */
-export function committedParts(order: OrderRow, line: number, ranges: Ranges): readonly LinePart[] {
+export function committedParts(order: OrderRow, line: number, ranges: UnitRanges): readonly LinePart[] {
   const items = order.details?.shipping?.find((each) => each.line === line)?.items;
   if (items === undefined || ranges.length === 0) return [];
   return partsOf([lineOfUnits(order, line, ranges)])
@@ -154,7 +162,7 @@ export function committedParts(order: OrderRow, line: number, ranges: Ranges): r
 /** Returns all stock that is still committed to the order, ignoring any cancellation. */
 export function remainingCommittedParts(history: OrderHistory): readonly LinePart[] {
   if (history.order.details?.shipping === undefined) return [];
-  return orderUnits(history).flatMap(({ unfulfilled }, line) =>
+  return unitsByLine(history).flatMap(({ unfulfilled }, line) =>
     committedParts(history.order, line, unfulfilled),
   );
 }
@@ -166,10 +174,10 @@ export type FulfillmentState = (typeof fulfillmentStates)[number];
  * Returns the shipping status, or undefined if the order is cancelled, or if nothing was shipped and nothing is left to
  * ship.
  */
-export function fulfillmentOf(history: OrderHistory): FulfillmentState | undefined {
+export function fulfillmentStateOf(history: OrderHistory): FulfillmentState | undefined {
   const shipping = history.order.details?.shipping;
   if (shipping === undefined || history.cancellation !== undefined) return undefined;
-  const all = orderUnits(history);
+  const all = unitsByLine(history);
   const isOpen = shipping.some(({ line }) => all[line]?.unfulfilled.length !== 0);
   if (all.some(({ fulfilled, hasShippedReturns }) => fulfilled.length > 0 || hasShippedReturns))
     return isOpen ? "partial" : "fulfilled";

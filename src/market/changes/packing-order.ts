@@ -5,9 +5,9 @@
 import { defaultLocation } from "../items/item-stock.ts";
 import type { OrderHistory } from "../tables/rows.ts";
 import { metadataForApi } from "../values/metadata.ts";
-import { lineShares } from "./line-shares.ts";
+import { amountsPaidPerLine } from "./line-shares.ts";
 import { grandTotal, refundableAmount } from "./order-amounts.ts";
-import { committedParts, fulfillmentOf, orderUnits } from "./order-units.ts";
+import { committedParts, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
 import { currentMetadata, fulfillmentsForApi, lineUnitsForApi } from "./shown-order.ts";
 
 /**
@@ -18,14 +18,14 @@ export function isFullyRefunded(history: OrderHistory): boolean {
   const { order, returns = [] } = history;
   if (grandTotal(order) === 0 || refundableAmount(history) > 0) return false;
   if (returns.every(({ exchangedFor }) => exchangedFor === undefined)) return true;
-  const shares = lineShares(order);
+  const shares = amountsPaidPerLine(order);
   return unshippedParts(history).some(({ line }) => shares[line] !== 0);
 }
 
 /** Returns the stock that the unshipped units need, at the locations where they are booked. */
 function unshippedParts(history: OrderHistory) {
   const { order, cancellation } = history;
-  const units = cancellation ? [] : orderUnits(history);
+  const units = cancellation ? [] : unitsByLine(history);
   return order.lines.flatMap(({ name, uses }, line) =>
     committedParts(order, line, units[line]?.unfulfilled ?? []).map(
       ({ id, quantity, location = defaultLocation }) => ({
@@ -50,7 +50,7 @@ export function packingOrder(history: OrderHistory) {
     lines: lines.map(({ id, name, quantity }, line) => ({ id, name, quantity, ...units[line] })),
     parts: unshippedParts(history),
     fullyRefunded: isFullyRefunded(history),
-    fulfillment: fulfillmentOf(history),
+    fulfillment: fulfillmentStateOf(history),
     fulfillments: fulfillmentsForApi(history),
   };
 }

@@ -3,7 +3,7 @@
  * Like line-shares.ts, this file must import no codec.
  */
 import type { Adjustment } from "../tables/order-details.ts";
-import { chargedAmount, lineAmounts, type PricedLines, splitByWeight, sum } from "./line-shares.ts";
+import { lineAmounts, type PricedLines, splitByWeight, sum, sumOfAdjustments } from "./line-shares.ts";
 
 /** Identifies a tax. Two taxes are the same if both fields are equal. */
 export interface TaxName {
@@ -24,7 +24,7 @@ const groupTaxes = (adjustments: readonly Adjustment[]): readonly (readonly Adju
   ).values(),
 ];
 
-const amountOf = (adjustments: readonly Adjustment[]): number =>
+const sumOfAmounts = (adjustments: readonly Adjustment[]): number =>
   sum(adjustments.map(({ amountMinor }) => amountMinor));
 
 /** Returns the total of each distinct tax of an order. */
@@ -32,7 +32,7 @@ export const taxesOf = ({ details }: Pick<PricedLines, "details">): readonly Tax
   groupTaxes(details?.adjustments ?? []).map((group) => ({
     ...(group[0]?.label !== undefined && { label: group[0].label }),
     included: group[0]?.included === true,
-    amountMinor: amountOf(group),
+    amountMinor: sumOfAmounts(group),
   }));
 
 /** One part of a payment. None of its amounts is negative. */
@@ -52,7 +52,7 @@ export interface PaymentPart {
 export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   const adjustments = order.details?.adjustments ?? [];
   const chargedAs = (kind: Adjustment["kind"], of?: "shipping"): number =>
-    chargedAmount(adjustments.filter((each) => each.kind === kind && each.of === of));
+    sumOfAdjustments(adjustments.filter((each) => each.kind === kind && each.of === of));
   const amounts = lineAmounts(order);
   const prices = order.lines.map(({ priceMinor, quantity }) => priceMinor * quantity);
   const lines = amounts.map(({ share, discounted }, i) =>
@@ -66,11 +66,11 @@ export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   );
   const fees = newPart("fee", chargedAs("fee"), 0);
   const parts = [...lines, shipping, fees];
-  const unusedDiscount = sum(paidOf(parts)) - sum(prices) - chargedAmount(adjustments);
+  const unusedDiscount = sum(paidAmounts(parts)) - sum(prices) - sumOfAdjustments(adjustments);
   deductDiscount(unusedDiscount, [[shipping], [fees], lines]);
 
   const includedWeights =
-    [paidOf(lines), paidOf(parts)].find((weights) => sum(weights) > 0) ??
+    [paidAmounts(lines), paidAmounts(parts)].find((weights) => sum(weights) > 0) ??
     order.lines.map(({ quantity }) => quantity);
   // Each order-wide tax is spread over what earlier taxes have left of each line's tax share, so that the totals per
   // tax and per line are both exact.
@@ -79,12 +79,12 @@ export function paymentParts(order: PricedLines): readonly PaymentPart[] {
     const byPart = Map.groupBy(group, ({ line, of }) => (of === undefined ? line : lines.length));
     const isIncluded = group[0]?.included;
     const shares = splitByWeight(
-      amountOf(byPart.get(undefined) ?? []),
+      sumOfAmounts(byPart.get(undefined) ?? []),
       isIncluded ? includedWeights : unlabelled,
     );
     if (!isIncluded) unlabelled = unlabelled.map((tax, i) => tax - (shares[i] ?? 0));
     for (const [i, { taxes }] of parts.entries())
-      taxes.push((shares[i] ?? 0) + amountOf(byPart.get(i) ?? []));
+      taxes.push((shares[i] ?? 0) + sumOfAmounts(byPart.get(i) ?? []));
   }
   return parts;
 }
@@ -93,7 +93,8 @@ function newPart(kind: PaymentPart["kind"], paid: number, discount: number): Pay
   return { kind, paid, discount, taxes: [] };
 }
 
-export const paidOf = (parts: readonly PaymentPart[]): readonly number[] => parts.map(({ paid }) => paid);
+export const paidAmounts = (parts: readonly PaymentPart[]): readonly number[] =>
+  parts.map(({ paid }) => paid);
 
 /**
  * Deducts the part of a discount that exceeds the price of its lines. It is taken from the first group of payment
@@ -102,7 +103,7 @@ export const paidOf = (parts: readonly PaymentPart[]): readonly number[] => part
 function deductDiscount(amount: number, groups: readonly (readonly PaymentPart[])[]): void {
   let left = amount;
   for (const parts of groups) {
-    const shares = splitByWeight(Math.min(left, sum(paidOf(parts))), paidOf(parts));
+    const shares = splitByWeight(Math.min(left, sum(paidAmounts(parts))), paidAmounts(parts));
     for (const [i, part] of parts.entries()) {
       part.paid -= shares[i] ?? 0;
       part.discount += shares[i] ?? 0;

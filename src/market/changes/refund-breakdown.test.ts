@@ -3,9 +3,9 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import type { Adjustment } from "../tables/order-details.ts";
-import { chargedAmount, type PricedLines, sum } from "./line-shares.ts";
+import { type PricedLines, sum, sumOfAdjustments } from "./line-shares.ts";
 import { taxesOf, taxKey } from "./payment-parts.ts";
-import { type Breakdown, withBreakdowns } from "./refund-breakdown.ts";
+import { type RefundBreakdown, withBreakdowns } from "./refund-breakdown.ts";
 
 type Step = Parameters<typeof withBreakdowns>[1][number];
 
@@ -20,10 +20,11 @@ const tax = (label: string, amountMinor: number, more = {}): Adjustment => ({
   ...more,
 });
 const shipping: Adjustment = { kind: "shipping", amountMinor: 500 };
-const returned = (line: number, refundMinor: number) =>
+const returnStep = (line: number, refundMinor: number) =>
   ({ kind: "return", refundMinor, lines: [{ line, quantity: 1 }] }) as const;
-const refund = (refundMinor: number, target = {}) => ({ kind: "refund", refundMinor, ...target }) as const;
-const partsOf = ({ taxes: _, ...parts }: Breakdown): number[] => Object.values(parts);
+const refundStep = (refundMinor: number, target = {}) =>
+  ({ kind: "refund", refundMinor, ...target }) as const;
+const amountsWithoutTaxes = ({ taxes: _, ...parts }: RefundBreakdown): number[] => Object.values(parts);
 
 /** Each case lists a refund step, followed by its expected goods, discount, shipping, fee and taxes. */
 function assertBreakdowns(
@@ -37,34 +38,34 @@ function assertBreakdowns(
   }));
   for (const { breakdown, expected } of withBreakdowns(order, steps)) {
     const taxes = breakdown.taxes.map(({ label, amountMinor }) => `${label}=${amountMinor}`);
-    assert.equal([...partsOf(breakdown), ...taxes].join(" "), expected);
+    assert.equal([...amountsWithoutTaxes(breakdown), ...taxes].join(" "), expected);
   }
 }
 
-const twoRates = orderOf(
+const orderWithTwoTaxRates = orderOf(
   [1000, 1000],
   [shipping, tax("A", 400, { line: 0 }), tax("B", 100, { line: 1 }), tax("A", 100, { of: "shipping" })],
 );
 
 test("a refund's breakdown includes the taxes of the lines or the shipping that it refunds", () => {
   assertBreakdowns(
-    twoRates,
-    [refund(510), "400 0 50 0 A=50 B=10"],
-    [returned(1, 1050), "1000 0 0 0 B=50"],
-    [refund(120, { of: "shipping" }), "0 0 100 0 A=20"],
-    [refund(21, { line: 1 }), "20 0 0 0 B=1"],
-    [returned(0, 1200 + 60), "1000 0 50 0 A=210"],
+    orderWithTwoTaxRates,
+    [refundStep(510), "400 0 50 0 A=50 B=10"],
+    [returnStep(1, 1050), "1000 0 0 0 B=50"],
+    [refundStep(120, { of: "shipping" }), "0 0 100 0 A=20"],
+    [refundStep(21, { line: 1 }), "20 0 0 0 B=1"],
+    [returnStep(0, 1200 + 60), "1000 0 50 0 A=210"],
     [{ kind: "cancellation", refundMinor: 2139 }, "1580 0 300 0 A=220 B=39"],
   );
 });
 
 test("after a return's refund is reversed, the next refund is attributed to the returned units", () => {
   assertBreakdowns(
-    twoRates,
-    [returned(1, 1650), "1000 0 500 0 A=100 B=50"],
+    orderWithTwoTaxRates,
+    [returnStep(1, 1650), "1000 0 500 0 A=100 B=50"],
     [{ kind: "reversal", refundMinor: -1650 }, "-1000 0 -500 0 A=-100 B=-50"],
-    [refund(1050), "1000 0 0 0 B=50"],
-    [refund(405), "300 0 50 0 A=50 B=5"],
+    [refundStep(1050), "1000 0 0 0 B=50"],
+    [refundStep(405), "300 0 50 0 A=50 B=5"],
   );
 });
 
@@ -72,48 +73,55 @@ test("order-wide taxes are refunded in proportion to the returned lines, roundin
   const order = orderOf([300, 100], [shipping, tax("A", 7), tax("B", 5), tax("C", 100, { included: true })]);
   assertBreakdowns(
     order,
-    [returned(0, 304), "300 0 0 0 A=2 B=2 C=37"],
-    [returned(1, 101), "100 0 0 0 A=1 C=12"],
+    [returnStep(0, 304), "300 0 0 0 A=2 B=2 C=37"],
+    [returnStep(1, 101), "100 0 0 0 A=1 C=12"],
   );
   assertBreakdowns(
     orderOf([100], [tax("C", 33, { included: true })]),
-    [returned(0, 100), "100 0 0 0 C=17"],
-    [returned(0, 100), "100 0 0 0 C=16"],
+    [returnStep(0, 100), "100 0 0 0 C=17"],
+    [returnStep(0, 100), "100 0 0 0 C=16"],
   );
 });
 
 test("a discount larger than the price of the goods is attributed to shipping, and so is an included tax", () => {
   assertBreakdowns(
     orderOf([100], [shipping, { kind: "discount", amountMinor: -300 }, tax("C", 64, { included: true })]),
-    [returned(0, 0), "100 -100 0 0"],
-    [refund(400), "100 -200 500 0 C=64"],
+    [returnStep(0, 0), "100 -100 0 0"],
+    [refundStep(400), "100 -200 500 0 C=64"],
   );
 });
 
 const amount = fc.oneof(fc.nat(5), fc.nat(3000), fc.nat(1e12));
 const line = fc.nat(2);
-const owner = fc.oneof(fc.constant({}), fc.record({ line }), fc.constant({ of: "shipping" } as const));
+const adjustmentTarget = fc.oneof(
+  fc.constant({}),
+  fc.record({ line }),
+  fc.constant({ of: "shipping" } as const),
+);
 const adjustment = fc.oneof(
   fc.record({ kind: fc.constantFrom("shipping", "fee"), amountMinor: amount }),
   fc
-    .tuple(amount, owner)
+    .tuple(amount, adjustmentTarget)
     .map(([value, to]): Adjustment => ({ kind: "discount", amountMinor: -value, ...to })),
   ...[{}, { included: true }].map((more) =>
     fc
-      .tuple(fc.constantFrom("A", "B"), amount, owner)
+      .tuple(fc.constantFrom("A", "B"), amount, adjustmentTarget)
       .map(([label, value, to]) => tax(label, value, { ...to, ...more })),
   ),
 );
-type Wish = readonly [amount: number, returnedLine: number, target: object, reverses: boolean];
+type RefundRequest = readonly [amount: number, returnedLine: number, target: object, reverses: boolean];
 
 /** Turns the random requests into valid refund steps, and ends with a cancellation. */
-function stepsOf(paid: number, wishes: readonly Wish[]): readonly Step[] {
+function toRefundSteps(paid: number, wishes: readonly RefundRequest[]): readonly Step[] {
   const [steps, standing]: [Step[], Step[]] = [[], []];
   const left = (): number => paid - sum(steps.map(({ refundMinor }) => refundMinor));
   for (const [refundId, [wanted, index, target, reverses]] of wishes.entries()) {
     const refundMinor = Math.min(wanted, left());
     const isReturn = index < 3 && steps.filter(({ lines }) => lines?.[0]?.line === index).length < 2;
-    const step = { refundId, ...(isReturn ? returned(index, refundMinor) : refund(refundMinor, target)) };
+    const step = {
+      refundId,
+      ...(isReturn ? returnStep(index, refundMinor) : refundStep(refundMinor, target)),
+    };
     steps.push(step);
     standing.push(step);
     const oldest = reverses && standing.shift();
@@ -124,30 +132,31 @@ function stepsOf(paid: number, wishes: readonly Wish[]): readonly Step[] {
 }
 
 test("for random orders and refunds, each breakdown adds up to its refund, and all breakdowns add up to the payment", () => {
-  const check = (prices: number[], adjustments: Adjustment[], wishes: Wish[]): void => {
-    const paid = 2 * sum(prices) + chargedAmount(adjustments);
+  const check = (prices: number[], adjustments: Adjustment[], wishes: RefundRequest[]): void => {
+    const paid = 2 * sum(prices) + sumOfAdjustments(adjustments);
     fc.pre(
       paid >= 0 &&
-        chargedAmount(adjustments.filter(({ kind, of }) => kind === "shipping" || (of && kind !== "tax"))) >=
-          0,
+        sumOfAdjustments(
+          adjustments.filter(({ kind, of }) => kind === "shipping" || (of && kind !== "tax")),
+        ) >= 0,
     );
     const order = orderOf(prices, adjustments);
     const taxes = new Map(taxesOf(order).map((each) => [taxKey(each), each.amountMinor]));
     const others = ["discount", "shipping", "fee"].map((kind) =>
-      chargedAmount(adjustments.filter((each) => each.kind === kind)),
+      sumOfAdjustments(adjustments.filter((each) => each.kind === kind)),
     );
     let parts = [2 * sum(prices), ...others];
-    for (const { breakdown, refundMinor } of withBreakdowns(order, stepsOf(paid, wishes))) {
+    for (const { breakdown, refundMinor } of withBreakdowns(order, toRefundSteps(paid, wishes))) {
       const added = breakdown.taxes.map(({ included, amountMinor }) => (included ? 0 : amountMinor));
-      assert.equal(sum([...partsOf(breakdown), ...added]), refundMinor);
-      parts = parts.map((part, i) => part - (partsOf(breakdown)[i] ?? 0));
+      assert.equal(sum([...amountsWithoutTaxes(breakdown), ...added]), refundMinor);
+      parts = parts.map((part, i) => part - (amountsWithoutTaxes(breakdown)[i] ?? 0));
       for (const each of breakdown.taxes)
         taxes.set(taxKey(each), (taxes.get(taxKey(each)) ?? 0) - each.amountMinor);
       assert.ok(Math.min(...taxes.values()) >= 0);
     }
     assert.deepEqual(new Set([...parts, ...taxes.values()]), new Set([0]));
   };
-  const wishes = fc.array(fc.tuple(amount, fc.nat(5), owner, fc.boolean()));
+  const wishes = fc.array(fc.tuple(amount, fc.nat(5), adjustmentTarget, fc.boolean()));
   fc.assert(fc.property(fc.tuple(amount, amount, amount), fc.array(adjustment), wishes, check), {
     numRuns: byDepth(100, 500, 20_000),
   });

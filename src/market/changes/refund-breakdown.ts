@@ -7,15 +7,15 @@
  * must import no codec.
  */
 import { present } from "../../lib/assert.ts";
-import { lineShares, type PricedLines, shareOfUnits, splitByWeight, sum } from "./line-shares.ts";
+import { amountsPaidPerLine, type PricedLines, shareOfUnits, splitByWeight, sum } from "./line-shares.ts";
 import type { RefundStep } from "./order-amounts.ts";
-import { type PaymentPart, paidOf, paymentParts, type Tax, taxesOf } from "./payment-parts.ts";
+import { type PaymentPart, paidAmounts, paymentParts, type Tax, taxesOf } from "./payment-parts.ts";
 
 /**
  * What one refund consists of. The amounts add up to the refund, not counting taxes that are included in prices. The
  * discount is negative. For a reversal all signs are flipped.
  */
-export interface Breakdown {
+export interface RefundBreakdown {
   readonly goodsMinor: number;
   readonly discountMinor: number;
   readonly shippingMinor: number;
@@ -26,7 +26,7 @@ export interface Breakdown {
 type Step = Pick<RefundStep, "kind" | "refundId" | "refundMinor" | "lines" | "of" | "line">;
 
 /** The amounts that one refund has taken from one part of the payment (a line, the shipping or the fees). */
-interface Portion extends PaymentPart {
+interface RefundedPortion extends PaymentPart {
   readonly from: PaymentPart;
 }
 
@@ -34,22 +34,22 @@ interface Portion extends PaymentPart {
  * For each part of the payment that a refund prefers, the maximum that it takes from there before turning to other
  * parts.
  */
-type Limits = ReadonlyMap<PaymentPart, number>;
+type LimitsByPart = ReadonlyMap<PaymentPart, number>;
 
 /** Adds a breakdown to each refund step of an order. The list of steps must be complete and in order. */
 export function withBreakdowns<Given extends Step>(
   order: PricedLines,
   steps: readonly Given[],
-): readonly (Given & { readonly breakdown: Breakdown })[] {
+): readonly (Given & { readonly breakdown: RefundBreakdown })[] {
   if (steps.length === 0) return [];
-  const [balance, taxes] = [new Balance(order), taxesOf(order)];
+  const [balance, taxes] = [new UnrefundedBalance(order), taxesOf(order)];
   return steps.map((step) => ({ ...step, breakdown: breakdownOf(balance.apply(step), taxes) }));
 }
 
-function breakdownOf(portions: readonly Portion[], taxes: readonly Tax[]): Breakdown {
-  const listPrice = ({ paid, discount, taxes: amounts }: Portion): number =>
+function breakdownOf(portions: readonly RefundedPortion[], taxes: readonly Tax[]): RefundBreakdown {
+  const listPrice = ({ paid, discount, taxes: amounts }: RefundedPortion): number =>
     paid + discount - sum(amounts.filter((_, i) => !taxes[i]?.included));
-  const priceOf = (kind: Portion["kind"]): number =>
+  const priceOf = (kind: RefundedPortion["kind"]): number =>
     sum(portions.filter((portion) => portion.kind === kind).map(listPrice));
   return {
     goodsMinor: priceOf("goods"),
@@ -63,7 +63,7 @@ function breakdownOf(portions: readonly Portion[], taxes: readonly Tax[]): Break
 }
 
 /** Subtracts `amounts`, each passed through `scale`, from the payment part `from`. Returns what was subtracted. */
-function deduct(from: PaymentPart, amounts: PaymentPart, scale: (amount: number) => number): Portion {
+function deduct(from: PaymentPart, amounts: PaymentPart, scale: (amount: number) => number): RefundedPortion {
   const [paid, discount, taxes] = [scale(amounts.paid), scale(amounts.discount), amounts.taxes.map(scale)];
   from.paid -= paid;
   from.discount -= discount;
@@ -72,90 +72,94 @@ function deduct(from: PaymentPart, amounts: PaymentPart, scale: (amount: number)
 }
 
 /** Takes a fraction of each remaining amount of the part. Halves are rounded up. */
-function takeFraction(part: PaymentPart, numerator: number, denominator: number): Portion {
+function takeFraction(part: PaymentPart, numerator: number, denominator: number): RefundedPortion {
   const [times, by] = [BigInt(numerator), BigInt(denominator)];
   return deduct(part, part, (amount) => Number((2n * BigInt(amount) * times + by) / (2n * by)));
 }
 
-const unlimited = (parts: readonly PaymentPart[]): Limits => new Map(parts.map((part) => [part, part.paid]));
+const withoutLimits = (parts: readonly PaymentPart[]): LimitsByPart =>
+  new Map(parts.map((part) => [part, part.paid]));
 
 /** Tracks how much of each part of a payment (lines, shipping and fees) has not been refunded yet. */
-class Balance {
+class UnrefundedBalance {
   readonly #order: PricedLines;
   readonly #parts: readonly PaymentPart[];
-  readonly #shares: readonly number[];
+  readonly #paidPerLine: readonly number[];
   /** The returned units of each line. */
-  readonly #returned: number[] = [];
+  readonly #returnedUnitsPerLine: number[] = [];
   /** What each refund has taken, keyed by its id. */
-  readonly #portions = new Map<number, readonly Portion[]>();
+  readonly #portionsByRefundId = new Map<number, readonly RefundedPortion[]>();
   /** What was paid for the units of each return, keyed by its refund's id. */
-  readonly #returnValues = new Map<number, Limits>();
+  readonly #returnValues = new Map<number, LimitsByPart>();
   /**
    * What was paid for returned units whose refund was then reversed. The next refund is attributed to these amounts
    * first.
    */
-  readonly #owed = new Map<PaymentPart, number>();
+  readonly #owedForReturns = new Map<PaymentPart, number>();
 
   constructor(order: PricedLines) {
     this.#order = order;
     this.#parts = paymentParts(order);
-    this.#shares = lineShares(order);
+    this.#paidPerLine = amountsPaidPerLine(order);
   }
 
-  apply(step: Step): readonly Portion[] {
+  apply(step: Step): readonly RefundedPortion[] {
     const { kind, refundId, refundMinor } = step;
-    if (kind === "reversal") return this.#reverse(refundId);
-    const portions = kind === "return" ? this.#return(step) : this.#refund(step);
+    if (kind === "reversal") return this.#applyReversal(refundId);
+    const portions = kind === "return" ? this.#applyReturn(step) : this.#applyRefund(step);
     // A fully discounted part still has a price and a discount. They are attributed to the final refund.
-    if (kind === "cancellation" || (refundMinor > 0 && sum(paidOf(this.#parts)) === 0))
+    if (kind === "cancellation" || (refundMinor > 0 && sum(paidAmounts(this.#parts)) === 0))
       portions.push(...this.#parts.map((part) => takeFraction(part, 1, 1)));
-    this.#portions.set(refundId, portions);
+    this.#portionsByRefundId.set(refundId, portions);
     return portions;
   }
 
-  #return({ refundId, refundMinor, lines = [] }: Step): Portion[] {
+  #applyReturn({ refundId, refundMinor, lines = [] }: Step): RefundedPortion[] {
     const values = new Map<PaymentPart, number>();
-    const free: Portion[] = [];
+    const free: RefundedPortion[] = [];
     for (const { line, quantity } of lines) {
       const part = present(this.#parts[line], "a returned line");
-      const [ordered, before] = [this.#order.lines[line]?.quantity ?? 0, this.#returned[line] ?? 0];
-      this.#returned[line] = before + quantity;
-      values.set(part, shareOfUnits(this.#shares[line] ?? 0, ordered, before, quantity));
+      const [ordered, before] = [
+        this.#order.lines[line]?.quantity ?? 0,
+        this.#returnedUnitsPerLine[line] ?? 0,
+      ];
+      this.#returnedUnitsPerLine[line] = before + quantity;
+      values.set(part, shareOfUnits(this.#paidPerLine[line] ?? 0, ordered, before, quantity));
       if (part.paid === 0) free.push(takeFraction(part, quantity, ordered - before));
     }
     this.#returnValues.set(refundId, values);
-    return [...free, ...this.#take(refundMinor, [values])];
+    return [...free, ...this.#takeFromParts(refundMinor, [values])];
   }
 
-  #refund({ refundMinor, of, line }: Step): Portion[] {
+  #applyRefund({ refundMinor, of, line }: Step): RefundedPortion[] {
     const meant = this.#parts.filter(({ kind }, i) => i === (line ?? i) && kind === (of ?? kind));
-    const owed = new Map(meant.map((part) => [part, this.#owed.get(part) ?? 0]));
-    const portions = this.#take(refundMinor, [owed, unlimited(meant)]);
+    const owed = new Map(meant.map((part) => [part, this.#owedForReturns.get(part) ?? 0]));
+    const portions = this.#takeFromParts(refundMinor, [owed, withoutLimits(meant)]);
     for (const { from, paid } of portions) this.#addOwed(from, -paid);
     return portions;
   }
 
-  #reverse(refundId: number): readonly Portion[] {
+  #applyReversal(refundId: number): readonly RefundedPortion[] {
     for (const [part, value] of this.#returnValues.get(refundId) ?? []) this.#addOwed(part, value);
-    const portions = present(this.#portions.get(refundId), "a reversed refund");
+    const portions = present(this.#portionsByRefundId.get(refundId), "a reversed refund");
     return portions.map((portion) => deduct(portion.from, portion, (amount) => -amount));
   }
 
   #addOwed(part: PaymentPart, amount: number): void {
-    this.#owed.set(part, Math.max(0, (this.#owed.get(part) ?? 0) + amount));
+    this.#owedForReturns.set(part, Math.max(0, (this.#owedForReturns.get(part) ?? 0) + amount));
   }
 
   /**
    * Deducts a refund from the `preferred` payment parts first, then from shipping, fees and goods. Within each group it
    * is split proportionally.
    */
-  #take(amount: number, preferred: readonly Limits[]): Portion[] {
-    const portions: Portion[] = [];
+  #takeFromParts(amount: number, preferred: readonly LimitsByPart[]): RefundedPortion[] {
+    const portions: RefundedPortion[] = [];
     let left = amount;
     for (const group of [...preferred, ...(["shipping", "fee", "goods"] as const)]) {
       if (left === 0) break;
       const limits =
-        typeof group === "string" ? unlimited(this.#parts.filter(({ kind }) => kind === group)) : group;
+        typeof group === "string" ? withoutLimits(this.#parts.filter(({ kind }) => kind === group)) : group;
       const available = Array.from(limits, ([{ paid }, limit]) => Math.min(paid, limit));
       const shares = splitByWeight(Math.min(left, sum(available)), available);
       for (const [i, part] of [...limits.keys()].entries())

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { anyCharacter } from "../../lib/characters.test-support.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { OrderRow } from "../tables/rows.ts";
-import { decimal } from "../values/money.ts";
+import { formatMinorUnits } from "../values/money.ts";
 import { createRenderer } from "./renderer.ts";
 
 test("an amount in minor units is formatted as an exact decimal without trailing zeros", () => {
@@ -18,19 +18,19 @@ test("an amount in minor units is formatted as an exact decimal without trailing
     [1001, 3, "1.001"],
     [Number.MAX_SAFE_INTEGER, 2, "90071992547409.91"],
   ] as const;
-  for (const [minor, decimals, text] of cases) assert.equal(decimal(minor, decimals), text);
+  for (const [minor, decimals, text] of cases) assert.equal(formatMinorUnits(minor, decimals), text);
 });
 
 test("any amount formatted as a decimal converts back to the same number of minor units", () => {
   fc.assert(
     fc.property(fc.maxSafeNat(), fc.integer({ min: 0, max: 4 }), (minor, decimals) => {
-      const [whole, fraction = ""] = decimal(minor, decimals).split(".");
+      const [whole, fraction = ""] = formatMinorUnits(minor, decimals).split(".");
       assert.equal(BigInt(`${whole}${fraction.padEnd(decimals, "0")}`), BigInt(minor));
     }),
   );
 });
 
-const single: OrderRow = {
+const singleItemOrder: OrderRow = {
   number: orderNumber(7),
   position: position(12),
   side: "buy",
@@ -42,7 +42,7 @@ const single: OrderRow = {
 
 test("an order of one item also shows its name, quantity and price at the top level", () => {
   const line = { id: 1, name: "tux", quantity: 2, price: 25.99, priceMinor: 2599 };
-  assert.deepEqual(JSON.parse(createRenderer("USD").placed(single)), {
+  assert.deepEqual(JSON.parse(createRenderer("USD").placed(singleItemOrder)), {
     number: 7,
     order_number: 7,
     transaction_number: 7,
@@ -60,7 +60,7 @@ test("an order of one item also shows its name, quantity and price at the top le
 });
 
 test("an order with several lines shows its lines, reference and customer, but no top-level item", () => {
-  const row: OrderRow = { ...single, shape: "lines", reference: 'r"1\\', customer: "🦊\u2028" };
+  const row: OrderRow = { ...singleItemOrder, shape: "lines", reference: 'r"1\\', customer: "🦊\u2028" };
   const state = { order: row, cancellation: undefined };
   const shown = JSON.parse(createRenderer("JPY").order(state)) as Record<string, unknown>;
   assert.deepEqual([shown.number, shown.order_number], [7, 7]);
@@ -72,13 +72,20 @@ test("an order with several lines shows its lines, reference and customer, but n
 
 test("a cancelled order shows its status and cancellation time, but the reply to a retried order does not", () => {
   const renderer = createRenderer("USD");
-  const cancellation = { order: single.number, position: position(90), at: single.at + 1_000 };
-  const shown = JSON.parse(renderer.order({ order: single, cancellation })) as Record<string, unknown>;
+  const cancellation = {
+    order: singleItemOrder.number,
+    position: position(90),
+    at: singleItemOrder.at + 1_000,
+  };
+  const shown = JSON.parse(renderer.order({ order: singleItemOrder, cancellation })) as Record<
+    string,
+    unknown
+  >;
   assert.deepEqual(
     [shown.status, shown.at, shown.cancelledAt],
     ["cancelled", "2026-01-02T03:04:05.006Z", "2026-01-02T03:04:06.006Z"],
   );
-  const placed = JSON.parse(renderer.placed(single)) as Record<string, unknown>;
+  const placed = JSON.parse(renderer.placed(singleItemOrder)) as Record<string, unknown>;
   assert.deepEqual([placed.status, "cancelledAt" in placed], ["filled", false]);
 });
 

@@ -4,13 +4,19 @@
  */
 import { currencyDecimals } from "../definition/currency.ts";
 import { withInheritedTerms } from "../items/bundle-terms.ts";
-import { onHand, ownQuantity, type Place, shelvesOf, unitsSold } from "../items/item-stock.ts";
+import {
+  type LocationStock,
+  onHand,
+  ownQuantity,
+  physicalStockByLocation,
+  unitsSold,
+} from "../items/item-stock.ts";
 import { requiresShipping } from "../items/item-table.ts";
 import type { StoredTerms } from "../items/item-terms.ts";
 import type { OrderLine } from "../tables/order-line.ts";
 import type { ItemRow, OrderChanges, OrderRow, OrderState } from "../tables/rows.ts";
-import { decimal } from "../values/money.ts";
-import { linesJson } from "./lines-json.ts";
+import { formatMinorUnits } from "../values/money.ts";
+import { createLinesSerializer } from "./lines-json.ts";
 import { historyForApi, lineUnitsForApi } from "./shown-order.ts";
 
 type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "reference" | "customer" | "at">;
@@ -78,7 +84,7 @@ function itemDetails(item: ItemRow, audience: Audience): object {
     audience !== "public-without-figures" &&
     !hasNoStock &&
     (requiresShipping(item) || item.committed !== undefined);
-  const shelf = (stock: ItemRow | Place): object =>
+  const shelf = (stock: ItemRow | LocationStock): object =>
     showsShelf ? { committed: stock.committed ?? 0, onHand: onHand(stock) } : {};
   return {
     ...termsForApi(withInheritedTerms(item, (use) => use.terms)),
@@ -90,7 +96,7 @@ function itemDetails(item: ItemRow, audience: Audience): object {
     ...shelf(item),
     locations:
       item.places &&
-      shelvesOf(item).map((place) => ({
+      physicalStockByLocation(item).map((place) => ({
         ...{ name: place.location, quantity: place.quantity, held: place.held },
         ...shelf(place),
         ...(place.isAside && { sells: false }),
@@ -120,8 +126,8 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
     return lastIso;
   };
   const lineFacts = ({ name, quantity, priceMinor }: OrderLine): string =>
-    `,"name":${quoteJson(name)},"quantity":${quantity},"price":${decimal(priceMinor, digits)}`;
-  const lines = linesJson((line) => [
+    `,"name":${quoteJson(name)},"quantity":${quantity},"price":${formatMinorUnits(priceMinor, digits)}`;
+  const lines = createLinesSerializer((line) => [
     `{"id":${line.id}`,
     lineFacts(line),
     `,"priceMinor":${line.priceMinor}`,
@@ -135,7 +141,7 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
     const single = line === undefined ? "" : lineFacts(line);
     const reference = order.reference === undefined ? "" : `,"reference":${quoteJson(order.reference)}`;
     const customer = order.customer === undefined ? "" : `,"customer":${quoteJson(order.customer)}`;
-    return `"lines":${shownLines}${single},"total":${decimal(order.totalMinor, digits)},"totalMinor":${order.totalMinor},"currency":${money}${reference}${customer},"at":"${iso(order.at)}"`;
+    return `"lines":${shownLines}${single},"total":${formatMinorUnits(order.totalMinor, digits)},"totalMinor":${order.totalMinor},"currency":${money}${reference}${customer},"at":"${iso(order.at)}"`;
   };
   const linesWith = (order: OrderRow, more: readonly object[]): string =>
     `[${order.lines.map((line, i) => `${lines([line]).slice(1, -2)}${trailingJsonFields(more[i] ?? {})}}`).join(",")}]`;
@@ -167,7 +173,7 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
           : `,"volume":${item.volume},"unitsSold":${unitsSold(item)}`;
       const isPlain = (item.terms ?? item.links ?? item.places ?? item.committed) === undefined;
       const more = isPlain ? "" : trailingJsonFields(itemDetails(item, audience));
-      return `{"id":${item.id},"name":${quoteJson(item.name)}${title}${topic}${sku},"price":${decimal(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0}${figures}}`;
+      return `{"id":${item.id},"name":${quoteJson(item.name)}${title}${topic}${sku},"price":${formatMinorUnits(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0}${figures}}`;
     },
   };
 }

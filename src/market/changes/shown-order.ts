@@ -3,11 +3,12 @@ import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
 import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
 import { type Metadata, metadataForApi } from "../values/metadata.ts";
 import { grandTotal, refundedTotal, refundSteps } from "./order-amounts.ts";
-import { countUnits, fulfillmentOf, orderUnits } from "./order-units.ts";
+import { countUnits, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
 import { withBreakdowns } from "./refund-breakdown.ts";
 
-const iso = (at: number): string => new Date(at).toISOString();
-const unlessEmpty = <T>(all: readonly T[]): readonly T[] | undefined => (all.length === 0 ? undefined : all);
+const toIsoTime = (at: number): string => new Date(at).toISOString();
+const undefinedIfEmpty = <T>(all: readonly T[]): readonly T[] | undefined =>
+  all.length === 0 ? undefined : all;
 
 /** The order's metadata after its last change. */
 export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
@@ -57,7 +58,7 @@ function refundsForApi(history: OrderHistory) {
   const all = refundSteps(history);
   if (all.length === 0) return {};
   const steps = Map.groupBy(withBreakdowns(history.order, all), ({ kind }) => kind);
-  const reversed = new Map(steps.get("reversal")?.map(({ refundId, at }) => [refundId, iso(at)]));
+  const reversed = new Map(steps.get("reversal")?.map(({ refundId, at }) => [refundId, toIsoTime(at)]));
   const [ofReturns, withoutGoods, ofCancellation] = (["return", "refund", "cancellation"] as const).map(
     (kind) =>
       steps.get(kind)?.map(({ refundMinor, refundId, breakdown }) => ({
@@ -73,9 +74,11 @@ function refundsForApi(history: OrderHistory) {
 export function fulfillmentsForApi(history: OrderHistory): readonly object[] | undefined {
   if (history.events === undefined) return undefined;
   const tracking = currentTracking(history);
-  const undone = new Map(eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, iso(at)]));
-  return unlessEmpty(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({
-    at: iso(event.at),
+  const undone = new Map(
+    eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, toIsoTime(at)]),
+  );
+  return undefinedIfEmpty(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({
+    at: toIsoTime(event.at),
     ...fulfillmentForApi(event),
     tracking: tracking.get(event.id),
     cancelledAt: undone.get(event.id),
@@ -88,7 +91,7 @@ export function fulfillmentsForApi(history: OrderHistory): readonly object[] | u
  */
 export function lineUnitsForApi(history: OrderHistory): readonly object[] {
   const shipping = new Set(history.order.details?.shipping?.map(({ line }) => line));
-  return orderUnits(history).map(({ unfulfilled, fulfilled }, line) =>
+  return unitsByLine(history).map(({ unfulfilled, fulfilled }, line) =>
     shipping.has(line)
       ? { unfulfilled: history.cancellation ? 0 : countUnits(unfulfilled), fulfilled: countUnits(fulfilled) }
       : {},
@@ -97,7 +100,7 @@ export function lineUnitsForApi(history: OrderHistory): readonly object[] {
 
 export function historyForApi(history: OrderHistory): object {
   const { order, cancellation, returns = [] } = history;
-  const cancelledAt = cancellation && iso(cancellation.at);
+  const cancelledAt = cancellation && toIsoTime(cancellation.at);
   if (order.side === "sell") return { cancelledAt, metadata: metadataForApi(currentMetadata(history)) };
   const { adjustments, holdReference, exchange } = order.details ?? {};
   const grandTotalMinor = grandTotal(order);
@@ -105,8 +108,8 @@ export function historyForApi(history: OrderHistory): object {
 
   return {
     cancelledAt,
-    returns: unlessEmpty(returns)?.map((row, i) => ({
-      at: iso(row.at),
+    returns: undefinedIfEmpty(returns)?.map((row, i) => ({
+      at: toIsoTime(row.at),
       ...returnForApi(row),
       ...ofReturns?.[i],
     })),
@@ -117,15 +120,15 @@ export function historyForApi(history: OrderHistory): object {
     refundBreakdown: ofCancellation?.breakdown,
     refundReversedAt: ofCancellation?.reversedAt,
     refundedMinor: refundedTotal(history),
-    refunds: unlessEmpty(eventsOfKind(history, "order-refunded"))?.map((event, i) => ({
-      at: iso(event.at),
+    refunds: undefinedIfEmpty(eventsOfKind(history, "order-refunded"))?.map((event, i) => ({
+      at: toIsoTime(event.at),
       ...refundForApi(event),
       ...withoutGoods?.[i],
     })),
     metadata: metadataForApi(currentMetadata(history)),
     holdReference,
     exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },
-    fulfillment: fulfillmentOf(history),
+    fulfillment: fulfillmentStateOf(history),
     fulfillments: fulfillmentsForApi(history),
   };
 }

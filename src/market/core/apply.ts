@@ -24,20 +24,20 @@ import type { StoredRows } from "../state/stored-rows.ts";
 import {
   beginTransaction,
   endTransaction,
-  orderState,
+  loadOrderState,
   publishHash,
   recordChange,
-  rememberInSession,
-  rememberKey,
+  storeKeyedReply,
+  storeSessionReply,
   type Transaction,
 } from "../state/transaction.ts";
 import { rebookUnits } from "../stock/rebooking.ts";
 import type { ItemRow, Mutable } from "../tables/rows.ts";
 import type { AnswerId, ClientKeyId, KeyId, SequenceId } from "../values/request-id.ts";
 import type { AnyCommand } from "./command.ts";
-import { deduplicate, replay } from "./idempotency-keys.ts";
+import { deduplicate, replayOrRefuse } from "./idempotency-keys.ts";
 import type { Schema } from "./schema.ts";
-import { limitAnswers, touchSession } from "./sessions.ts";
+import { limitStoredReplies, touchSession } from "./sessions.ts";
 
 /** The decoded payload of a log entry. */
 export interface Batch<Command = AnyCommand> {
@@ -80,7 +80,7 @@ export function applyBatch(schema: Schema, market: Market, batch: Batch, stored:
       replies.push(refused);
     } else if (id === undefined) replies.push(decide(schema, transaction, command));
     else if (id.kind === "session") replies.push(applyInSession(schema, transaction, command, id));
-    else replies.push(applyWithKey(schema, transaction, command, id));
+    else replies.push(applyWithIdempotencyKey(schema, transaction, command, id));
     if (market.position % market.rules.hashEveryCommands === 0) publishHash(transaction);
   }
   return { replies, ...endTransaction(transaction), movements: transaction.movements };
@@ -98,18 +98,18 @@ function applyInSession(
   touchSession(transaction, session);
   const body = schema.bodyHash(command);
   const held = findAnswer(session.answers, id.sequence);
-  if (held !== undefined) return replay(market, held.answer, body);
+  if (held !== undefined) return replayOrRefuse(market, held.answer, body);
   if (id.sequence < session.below && !session.open.includes(id.sequence)) {
     return { kind: "too-old", position: market.position };
   }
   const reply = decide(schema, transaction, command);
   if (schema.isTransient(reply)) return reply;
-  rememberInSession(transaction, session, id.sequence, makeAnswer(schema, market, id, body, reply));
-  limitAnswers(transaction, session);
+  storeSessionReply(transaction, session, id.sequence, makeStoredReply(schema, market, id, body, reply));
+  limitStoredReplies(transaction, session);
   return reply;
 }
 
-function applyWithKey(
+function applyWithIdempotencyKey(
   schema: Schema,
   transaction: Transaction,
   command: AnyCommand,
@@ -119,7 +119,10 @@ function applyWithKey(
   if (request.kind !== "fresh") return request;
   const reply = decide(schema, transaction, command);
   if (!schema.isTransient(reply))
-    rememberKey(transaction, makeAnswer(schema, transaction.market, request.id, request.body, reply));
+    storeKeyedReply(
+      transaction,
+      makeStoredReply(schema, transaction.market, request.id, request.body, reply),
+    );
   return reply;
 }
 
@@ -131,7 +134,7 @@ function decide(schema: Schema, transaction: Transaction, command: AnyCommand): 
   const result = kind.decide(transaction, command) ?? { kind: "done" };
   if (
     transaction.actor !== undefined &&
-    (hasRows(transaction) || transaction.cancellations.size > cancellations)
+    (hasRecordedChanges(transaction) || transaction.cancellations.size > cancellations)
   )
     recordActor(transaction, transaction.actor, command, kind.loads(command).orders?.[0]);
   rebookUnits(transaction, movements);
@@ -152,7 +155,7 @@ function runOnStockReleased({ onStockReleased }: Schema, transaction: Transactio
 }
 
 /** Whether the current command has placed an order, or recorded a change in the journal. */
-function hasRows({ market: { position }, orders, journal }: Transaction): boolean {
+function hasRecordedChanges({ market: { position }, orders, journal }: Transaction): boolean {
   return orders.at(-1)?.position === position || journal.at(-1)?.position === position;
 }
 
@@ -166,14 +169,18 @@ function recordActor(
   command: AnyCommand & { readonly customer?: string },
   order: OrderNumber | undefined,
 ): void {
-  if (key !== undefined && (buyer ?? reference ?? carriedFrom) === undefined && repeatActor(transaction, key))
+  if (
+    key !== undefined &&
+    (buyer ?? reference ?? carriedFrom) === undefined &&
+    reuseLastActorRow(transaction, key)
+  )
     return;
   const change: Mutable<Omit<ValueOf<typeof actorRecorded>, "kind">> = { isBuyer: buyer !== undefined };
   if (key !== undefined) change.key = key;
   if (carriedFrom !== undefined) change.carriedFrom = carriedFrom;
   if (reference !== undefined) {
     const named = transaction.market.rules.erasesNotesOfCommands ? command.customer : undefined;
-    const customer = order === undefined ? named : orderState(transaction, order)?.order.customer;
+    const customer = order === undefined ? named : loadOrderState(transaction, order)?.order.customer;
     change.note = {
       position: transaction.market.position,
       reference,
@@ -187,7 +194,7 @@ function recordActor(
  * If the journal's last row has nothing but this same API key as its actor, adds a row that shares its list of changes,
  * and returns true. The store then copies and serialises that list only once for all orders of a batch.
  */
-function repeatActor({ market, at, journal }: Transaction, key: NonNullable<Actor["key"]>): boolean {
+function reuseLastActorRow({ market, at, journal }: Transaction, key: NonNullable<Actor["key"]>): boolean {
   const { entries = [] } = journal.at(-1) ?? {};
   if (entries.length !== 1 || entries[0]?.kind !== actorRecorded.name) return false;
   const last = entries[0] as ValueOf<typeof actorRecorded>;
@@ -200,7 +207,7 @@ function repeatActor({ market, at, journal }: Transaction, key: NonNullable<Acto
   return isSame;
 }
 
-function makeAnswer(
+function makeStoredReply(
   schema: Schema,
   market: Market,
   id: AnswerId,

@@ -7,19 +7,19 @@ import { validateDefinition } from "../definition/definition-validation.ts";
 import { isBootstrapped, marketState } from "../state/market.ts";
 import { bootstrapCommand } from "./bootstrap.ts";
 
-const large: MarketDefinition = {
+const sevenItemMarket: MarketDefinition = {
   ...goods,
   items: Array.from({ length: 7 }, (_, i) => ({ name: `item ${i}.`, priceMinor: i, quantity: i })),
 };
 
-const command = (there?: number) =>
-  decodeCommand(encodeCommand(bootstrapCommand(latestRules, large, there, 3)));
+const bootstrapCommandAfter = (there?: number) =>
+  decodeCommand(encodeCommand(bootstrapCommand(latestRules, sevenItemMarket, there, 3)));
 
 test("a market bootstrapped by several commands has the items of the definition, in the same order", () => {
   const shop = new Shop();
   const bootstrapped: boolean[] = [];
   for (const there of [undefined, 3, 6]) {
-    shop.runOne(command(there));
+    shop.runOne(bootstrapCommandAfter(there));
     bootstrapped.push(isBootstrapped(shop.market));
   }
   assert.deepEqual(bootstrapped, [false, false, true]);
@@ -31,7 +31,7 @@ test("a market bootstrapped by several commands has the items of the definition,
   }));
   assert.deepEqual(
     items,
-    large.items.map((item, i) => ({ id: i + 1, ...item })),
+    sevenItemMarket.items.map((item, i) => ({ id: i + 1, ...item })),
   );
   assert.equal(shop.market.definition?.itemCount, 7);
   assert.deepEqual(validateDefinition(shop.market.definition), []);
@@ -39,9 +39,9 @@ test("a market bootstrapped by several commands has the items of the definition,
 
 test("a bootstrap command is ignored if its items already exist, or if earlier items are still missing", () => {
   const shop = new Shop();
-  shop.runOne(command());
+  shop.runOne(bootstrapCommandAfter());
   const counts = [6, 3, 3, 0, 6, 6, 7].map((there) => {
-    shop.runOne(command(there));
+    shop.runOne(bootstrapCommandAfter(there));
     return shop.market.items.length;
   });
   assert.deepEqual(counts, [3, 6, 6, 6, 7, 7, 7]);
@@ -49,23 +49,23 @@ test("a bootstrap command is ignored if its items already exist, or if earlier i
 
 test("a market restored from a state saved during its bootstrap is still incomplete, and can finish the bootstrap", () => {
   const shop = new Shop();
-  shop.runOne(command());
+  shop.runOne(bootstrapCommandAfter());
   const restored = restoreMarket(marketState(shop.market));
   assert.equal(isBootstrapped(restored), false);
   const next = new Shop(restored);
-  next.runOne(command(3));
-  next.runOne(command(6));
+  next.runOne(bootstrapCommandAfter(3));
+  next.runOne(bootstrapCommandAfter(6));
   assert.ok(isBootstrapped(restored));
 });
 
 test("a market with few items is bootstrapped by a single command, and then takes orders", () => {
-  assert.deepEqual(bootstrapCommand(latestRules, large, undefined), {
+  assert.deepEqual(bootstrapCommand(latestRules, sevenItemMarket, undefined), {
     kind: "found",
     rules: latestRules,
-    definition: large,
+    definition: sevenItemMarket,
   });
   const shop = new Shop();
-  shop.run([bootstrapCommand(latestRules, large, undefined), { kind: "open-session" }]);
+  shop.run([bootstrapCommand(latestRules, sevenItemMarket, undefined), { kind: "open-session" }]);
   const reply = shop.runOne(order(inSession(0), "buy", named("item 6.", 6)));
   assert.equal(reply.kind, "placed");
 });

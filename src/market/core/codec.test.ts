@@ -2,8 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
-import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
-import { at, goods, inSession, named, openShop, order, underKey } from "../../app/fixture.test-support.ts";
+import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
+import {
+  at,
+  goods,
+  idempotencyKeyId,
+  inSession,
+  named,
+  openShop,
+  order,
+} from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import {
   decodeBatch,
@@ -16,7 +24,7 @@ import {
   schema,
 } from "../../app/schema.ts";
 import { holdRow, holdsTable } from "../../features/holds/tables.ts";
-import { partsTable } from "../../features/imports/tables.ts";
+import { stagedPartsTable } from "../../features/imports/tables.ts";
 import { webhookRow, webhooksTable } from "../../features/webhooks/tables.ts";
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
@@ -26,10 +34,10 @@ import { builtinMarkets } from "../definition/builtin-markets.ts";
 import { definitionHash } from "../definition/definition-codec.ts";
 import { cancellationRow, itemsTable, orderRow, orderStateRow } from "../tables/rows.ts";
 
-const commands = fc.array(someCommand, { minLength: 1, maxLength: 40 });
-const found: Command = { kind: "found", rules: latestRules, definition: goods };
+const someCommands = fc.array(someCommand, { minLength: 1, maxLength: 40 });
+const bootstrapGoods: Command = { kind: "found", rules: latestRules, definition: goods };
 
-function throughBytes<T>(
+function encodeAndDecode<T>(
   row: T,
   write: (writer: ByteWriter, row: T) => void,
   read: (reader: ByteReader) => T,
@@ -43,7 +51,7 @@ function throughBytes<T>(
 }
 
 /** Calls `decode`, and returns whether it threw a `DecodeError`. Any other error fails the test. */
-function refused(decode: () => unknown): boolean {
+function throwsDecodeError(decode: () => unknown): boolean {
   try {
     decode();
     return false;
@@ -55,8 +63,8 @@ function refused(decode: () => unknown): boolean {
 
 test("a batch of commands is the same after encoding and decoding", () => {
   fc.assert(
-    fc.property(commands, fc.maxSafeNat(), (list, when) => {
-      const batch = { at: when, commands: [found, ...list] };
+    fc.property(someCommands, fc.maxSafeNat(), (list, when) => {
+      const batch = { at: when, commands: [bootstrapGoods, ...list] };
       assert.deepEqual(decodeBatch(encodeBatch(when, batch.commands.map(encodeCommand))), batch);
     }),
   );
@@ -65,7 +73,7 @@ test("a batch of commands is the same after encoding and decoding", () => {
 test("replies and rows of every kind are the same after encoding and decoding", () => {
   const kinds = new Set<string>();
   fc.assert(
-    fc.property(commands, (list) => {
+    fc.property(someCommands, (list) => {
       const shop = openShop();
       // Add a valid cancellation, because most generated ones refer to no existing order.
       const first = order(inSession(40), "buy", named("Rope", 1));
@@ -96,7 +104,7 @@ test("replies and rows of every kind are the same after encoding and decoding", 
         hold: [1, 2, 3, 4],
         ...{ ticks: 1, ticksMax: 1, unitsMax: 1 },
       };
-      const part = importPart(inSession(45), 0, [{ kind: "add-item", item }]);
+      const part = stageImportCommand(inSession(45), 0, [{ kind: "add-item", item }]);
       const url = "https://shop.example/";
       const webhooks: readonly Command[] = [
         { kind: "add-webhook", id: inSession(46), url },
@@ -108,23 +116,24 @@ test("replies and rows of every kind are the same after encoding and decoding", 
         assert.deepEqual(decodeReply(encodeReply(reply)), reply);
       }
       for (const item of shop.rowsOf(itemsTable).values())
-        assert.deepEqual(throughBytes(item, itemsTable.row.write, itemsTable.row.read), item);
-      for (const row of shop.orders) assert.deepEqual(throughBytes(row, orderRow.write, orderRow.read), row);
+        assert.deepEqual(encodeAndDecode(item, itemsTable.row.write, itemsTable.row.read), item);
+      for (const row of shop.orders)
+        assert.deepEqual(encodeAndDecode(row, orderRow.write, orderRow.read), row);
       for (const row of shop.cancellations) {
-        assert.deepEqual(throughBytes(row, cancellationRow.write, cancellationRow.read), row);
+        assert.deepEqual(encodeAndDecode(row, cancellationRow.write, cancellationRow.read), row);
         const state = shop.orderState(row.order);
-        assert.deepEqual(throughBytes(state, orderStateRow.write, orderStateRow.read), state);
+        assert.deepEqual(encodeAndDecode(state, orderStateRow.write, orderStateRow.read), state);
       }
       for (const row of shop.rowsOf(holdsTable).values())
-        assert.deepEqual(throughBytes(row, holdRow.write, holdRow.read), row);
-      for (const row of shop.rowsOf(partsTable).values())
-        assert.deepEqual(throughBytes(row, partsTable.row.write, partsTable.row.read), row);
+        assert.deepEqual(encodeAndDecode(row, holdRow.write, holdRow.read), row);
+      for (const row of shop.rowsOf(stagedPartsTable).values())
+        assert.deepEqual(encodeAndDecode(row, stagedPartsTable.row.write, stagedPartsTable.row.read), row);
       for (const row of shop.rowsOf(webhooksTable).values())
-        assert.deepEqual(throughBytes(row, webhookRow.write, webhookRow.read), row);
+        assert.deepEqual(encodeAndDecode(row, webhookRow.write, webhookRow.read), row);
       for (const row of shop.journal)
-        assert.deepEqual(throughBytes(row, schema.journalRow.write, schema.journalRow.read), row);
-      for (const answer of shop.keyAnswers) {
-        assert.deepEqual(throughBytes(answer, schema.answer.write, schema.answer.read), answer);
+        assert.deepEqual(encodeAndDecode(row, schema.journalRow.write, schema.journalRow.read), row);
+      for (const answer of shop.repliesByKey) {
+        assert.deepEqual(encodeAndDecode(answer, schema.answer.write, schema.answer.read), answer);
       }
     }),
   );
@@ -150,10 +159,10 @@ test("every built-in market is the same after encoding and decoding, and has its
 test("decoding random bytes throws nothing but DecodeError", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
-      refused(() => decodeBatch(bytes));
-      refused(() => decodeBatch(Uint8Array.of(2, ...bytes)));
-      refused(() => decodeReply(bytes));
-      refused(() => decodeCommand(bytes));
+      throwsDecodeError(() => decodeBatch(bytes));
+      throwsDecodeError(() => decodeBatch(Uint8Array.of(2, ...bytes)));
+      throwsDecodeError(() => decodeReply(bytes));
+      throwsDecodeError(() => decodeCommand(bytes));
     }),
     { numRuns: byDepth(200, 200, 2_000) },
   );
@@ -161,11 +170,11 @@ test("decoding random bytes throws nothing but DecodeError", () => {
 
 test("a log entry with a flipped bit either fails to decode or can be applied without throwing", () => {
   fc.assert(
-    fc.property(commands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
+    fc.property(someCommands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
       const bytes = encodeBatch(at, list.map(encodeCommand));
       bytes[where % bytes.length] = (bytes[where % bytes.length] ?? 0) ^ (1 << bit);
       let batch: ReturnType<typeof decodeBatch> | undefined;
-      if (refused(() => (batch = decodeBatch(bytes))) || batch === undefined) return;
+      if (throwsDecodeError(() => (batch = decodeBatch(bytes))) || batch === undefined) return;
       if (batch.commands.some((command) => command.kind === "found")) return;
       openShop().run(batch.commands);
     }),
@@ -175,12 +184,12 @@ test("a log entry with a flipped bit either fails to decode or can be applied wi
 
 test("decoding damaged or truncated replies throws nothing but DecodeError", () => {
   fc.assert(
-    fc.property(commands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
+    fc.property(someCommands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
       for (const reply of openShop().run(list).replies) {
         const bytes = encodeReply(reply);
-        assert.ok(refused(() => decodeReply(bytes.subarray(0, where % bytes.length))));
+        assert.ok(throwsDecodeError(() => decodeReply(bytes.subarray(0, where % bytes.length))));
         bytes[where % bytes.length] = (bytes[where % bytes.length] ?? 0) ^ (1 << bit);
-        refused(() => decodeReply(bytes));
+        throwsDecodeError(() => decodeReply(bytes));
       }
     }),
   );
@@ -207,28 +216,31 @@ for (const [what, bytes] of [
   ["open sequences that do not ascend", [2, 0, 1, 5, 2, 9, 2, 3, 3]],
 ] as const) {
   test(`decoding a log entry with ${what} throws DecodeError`, () => {
-    assert.ok(refused(() => decodeBatch(Uint8Array.from(bytes))));
+    assert.ok(throwsDecodeError(() => decodeBatch(Uint8Array.from(bytes))));
   });
 }
 
 for (const [what, command] of [
   [
     "an item's name of digits",
-    { ...found, definition: { ...goods, items: [{ name: "12", priceMinor: 1, quantity: 1 }] } },
+    { ...bootstrapGoods, definition: { ...goods, items: [{ name: "12", priceMinor: 1, quantity: 1 }] } },
   ],
   ["a name of 129 code points", order(inSession(0), "buy", named("x".repeat(129), 1))],
   ["a quantity beyond the bound", order(inSession(0), "buy", named("Lamp", 1_000_001))],
   [
     "a restock beyond maxQuantity",
-    { ...found, definition: { ...goods, maxQuantity: 60, restock: { everyTicks: 1, when: 0, to: 61 } } },
+    {
+      ...bootstrapGoods,
+      definition: { ...goods, maxQuantity: 60, restock: { everyTicks: 1, when: 0, to: 61 } },
+    },
   ],
   [
     "a price beyond the bound",
-    { kind: "add-item", id: underKey(1), item: { name: "K", priceMinor: 1e12 + 1, quantity: 0 } },
+    { kind: "add-item", id: idempotencyKeyId(1), item: { name: "K", priceMinor: 1e12 + 1, quantity: 0 } },
   ],
 ] as const) {
   test(`decoding a command with ${what} throws DecodeError`, () => {
-    assert.ok(refused(() => decodeCommand(encodeCommand(command))));
+    assert.ok(throwsDecodeError(() => decodeCommand(encodeCommand(command))));
   });
 }
 
@@ -241,16 +253,21 @@ test("decoding accepts item names that would be rejected as new names, so that o
   // A later version of Unicode may compose characters that an earlier one did not.
   const item = { name: "A\u0308pfel ", title: "fo\u200bx", topic: "..", priceMinor: 1, quantity: 1 };
   for (const command of [
-    { ...found, definition: { ...goods, name: "A\u0308", currency: "EUE", items: [item] } },
-    { kind: "add-item", id: underKey(1), item },
-    { kind: "change-item", id: underKey(1), item: { kind: "name", name: item.name }, title: item.name },
+    { ...bootstrapGoods, definition: { ...goods, name: "A\u0308", currency: "EUE", items: [item] } },
+    { kind: "add-item", id: idempotencyKeyId(1), item },
+    {
+      kind: "change-item",
+      id: idempotencyKeyId(1),
+      item: { kind: "name", name: item.name },
+      title: item.name,
+    },
   ] as const)
     assert.deepEqual(decodeCommand(encodeCommand(command)), command);
 });
 
 test("decoding rejects a replayed reply that contains another replayed reply", () => {
   const shop = openShop();
-  const command = order(underKey(1), "buy", named("Nix", 1));
+  const command = order(idempotencyKeyId(1), "buy", named("Nix", 1));
   shop.runOne(command);
   const bytes = encodeReply(shop.runOne(command));
   // The offset of the stored reply's kind, after the outer kind and position, the id, the body's hash, the tick and
@@ -258,12 +275,12 @@ test("decoding rejects a replayed reply that contains another replayed reply", (
   const outcome = 2 + 17 + 16 + 2;
   assert.equal(bytes[outcome], 3);
   bytes[outcome] = 4;
-  assert.ok(refused(() => decodeReply(bytes)));
+  assert.ok(throwsDecodeError(() => decodeReply(bytes)));
 });
 
 test("a command's body hash changes with every field except the request id", () => {
   const command = order(inSession(0), "buy", named("Lamp", 1));
-  assert.ok(equalHash(schema.bodyHash(command), schema.bodyHash({ ...command, id: underKey(5) })));
+  assert.ok(equalHash(schema.bodyHash(command), schema.bodyHash({ ...command, id: idempotencyKeyId(5) })));
   const others = [
     order(inSession(0), "sell", named("Lamp", 1)),
     order(inSession(0), "buy", named("lamp", 1)),

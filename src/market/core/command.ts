@@ -41,7 +41,7 @@ type Sender = "client" | "frontend" | "leader";
 
 type WithoutPosition<Reply> = Reply extends unknown ? Omit<Reply, "position"> : never;
 
-interface Behaviour<C, Replies, Refusals, Changes> {
+interface CommandBehaviour<C, Replies, Refusals, Changes> {
   /**
    * The rules version that introduced the command. The command may enter the log only after the market has adopted that
    * version.
@@ -78,7 +78,7 @@ interface Behaviour<C, Replies, Refusals, Changes> {
   describe(command: C): string;
 }
 
-interface Description<Kind, From, Body, Later, C> {
+interface CommandDescription<Kind, From, Body, Later, C> {
   readonly kind: Kind;
   /** The first byte of the command's encoding. */
   readonly code: number;
@@ -111,7 +111,7 @@ export interface CommandKind<
   Refusals = RefusalKind<AnyRefusal>,
   Changes = ChangeKind<AnyChange>,
 > extends Member<C>,
-    Omit<Behaviour<C, Replies, Refusals, Changes>, "decide"> {
+    Omit<CommandBehaviour<C, Replies, Refusals, Changes>, "decide"> {
   readonly from: Sender;
   /** The encoding of the command's body alone. */
   readonly body: Member<C>;
@@ -122,7 +122,7 @@ export interface CommandKind<
   propose?(market: Market): Readonly<Record<string, unknown>> | undefined;
 }
 
-const outside = new WeakSet<Codec<unknown>>();
+const codecsOutsideBody = new WeakSet<Codec<unknown>>();
 
 /**
  * Excludes a field from the body's hash, so that a retry may differ in it: a random id, or a limit that the operator may
@@ -130,7 +130,7 @@ const outside = new WeakSet<Codec<unknown>>();
  */
 export function outsideBody<C extends Codec<unknown>>(codec: C): C {
   const marked = { ...codec };
-  outside.add(marked);
+  codecsOutsideBody.add(marked);
   return marked;
 }
 
@@ -149,12 +149,12 @@ export function command<
   Refusals extends RefusalKind<unknown> = never,
   Changes extends ChangeKind<unknown> = never,
 >(
-  description: Description<Kind, From, Body, Later, NoInfer<CommandOf<Kind, From, Body & Later>>> &
-    Behaviour<NoInfer<CommandOf<Kind, From, Body & Later>>, Replies, Refusals, Changes>,
+  description: CommandDescription<Kind, From, Body, Later, NoInfer<CommandOf<Kind, From, Body & Later>>> &
+    CommandBehaviour<NoInfer<CommandOf<Kind, From, Body & Later>>, Replies, Refusals, Changes>,
 ): CommandKind<CommandOf<Kind, From, Body & Later>, NoInfer<Replies>, NoInfer<Refusals>, NoInfer<Changes>> {
   const { kind, code, body, later: more, problem, ...behaviour } = description;
   const fields: AnyFields = description.from === "client" ? { ...body, ...idField } : body;
-  const bodyOnly = Object.entries(fields).filter(([, codec]) => !outside.has(codec));
+  const bodyOnly = Object.entries(fields).filter(([, codec]) => !codecsOutsideBody.has(codec));
   const encoding = (of: AnyFields): Member<never> => {
     const base = member("kind", kind, code, of) as Member<never>;
     const valid = problem === undefined ? base : { ...base, codec: checked(base.codec, problem) };

@@ -15,7 +15,10 @@ const lamp = named("Lamp", 1);
 const rope = named("Rope", 2);
 
 /** Returns the `place` commands that a front-end would create for a batch request with one order per line. */
-function batch(lines: readonly LineRequest[], earlier: (place: number) => readonly Hash128[] = () => []) {
+function batchCommands(
+  lines: readonly LineRequest[],
+  earlier: (place: number) => readonly Hash128[] = () => [],
+) {
   const orders = lines.map((line) => ({ side: "buy", shape: "single", lines: [line] }) as const);
   const encoded = new EncodedOrders();
   for (const order of orders) encoded.add(order);
@@ -26,19 +29,19 @@ function batch(lines: readonly LineRequest[], earlier: (place: number) => readon
   });
 }
 
-const single = (line: LineRequest): CommandOf<"place"> =>
+const singleOrderCommand = (line: LineRequest): CommandOf<"place"> =>
   order({ kind: "client", key, earlier: [] }, "buy", line);
 
 /** Runs each command as a separate log entry, and returns the kinds of the replies. */
-const outcomes = (shop: Shop, commands: readonly CommandOf<"place">[]): readonly string[] =>
+const runEachForOutcome = (shop: Shop, commands: readonly CommandOf<"place">[]): readonly string[] =>
   commands.map((command) => shop.runOne(command).kind);
 
 test("repeating a batch of orders returns the stored replies, whether it is in one log entry or in several", () => {
   for (const alone of [true, false]) {
     const shop = openShop();
-    const commands = batch([lamp, rope, lamp]);
+    const commands = batchCommands([lamp, rope, lamp]);
     const run = (): readonly string[] =>
-      alone ? outcomes(shop, commands) : shop.run(commands).replies.map(({ kind }) => kind);
+      alone ? runEachForOutcome(shop, commands) : shop.run(commands).replies.map(({ kind }) => kind);
     assert.deepEqual(run(), ["placed", "placed", "placed"]);
     assert.deepEqual(run(), ["replayed", "replayed", "replayed"]);
     assert.equal(shop.orders.length, 3);
@@ -46,15 +49,15 @@ test("repeating a batch of orders returns the stored replies, whether it is in o
 });
 
 test("retrying a partly applied batch places the missing orders, and replays the others", () => {
-  const [first, second, third] = batch([lamp, rope, lamp]) as [
+  const [first, second, third] = batchCommands([lamp, rope, lamp]) as [
     CommandOf<"place">,
     CommandOf<"place">,
     CommandOf<"place">,
   ];
   const shop = openShop();
-  assert.deepEqual(outcomes(shop, [second, third]), ["placed", "placed"]);
+  assert.deepEqual(runEachForOutcome(shop, [second, third]), ["placed", "placed"]);
   shop.run([tick]);
-  assert.deepEqual(outcomes(shop, [first, second, third]), ["placed", "replayed", "replayed"]);
+  assert.deepEqual(runEachForOutcome(shop, [first, second, third]), ["placed", "replayed", "replayed"]);
   assert.deepEqual(
     shop.orders.map(({ lines }) => lines[0]?.name),
     ["Rope", "Lamp", "Lamp"],
@@ -63,53 +66,54 @@ test("retrying a partly applied batch places the missing orders, and replays the
 
 test("reusing a batch's idempotency key is refused for a longer, shorter or reordered batch, and for a single order", () => {
   const shop = openShop();
-  outcomes(shop, batch([lamp, rope]));
+  runEachForOutcome(shop, batchCommands([lamp, rope]));
   const others = [
-    batch([lamp, rope, lamp]),
-    batch([lamp]),
-    batch([rope, lamp]),
-    [single(lamp)],
-    [single(rope)],
+    batchCommands([lamp, rope, lamp]),
+    batchCommands([lamp]),
+    batchCommands([rope, lamp]),
+    [singleOrderCommand(lamp)],
+    [singleOrderCommand(rope)],
   ];
   for (const other of others)
-    for (const outcome of outcomes(shop, other)) assert.equal(outcome, "key-reused", JSON.stringify(other));
+    for (const outcome of runEachForOutcome(shop, other))
+      assert.equal(outcome, "key-reused", JSON.stringify(other));
   assert.equal(shop.orders.length, 2);
 });
 
 test("a batch that reuses the idempotency key of a single order is refused", () => {
   const shop = openShop();
-  shop.runOne(single(lamp));
-  assert.deepEqual(outcomes(shop, batch([lamp])), ["key-reused"]);
-  assert.equal(shop.runOne(single(lamp)).kind, "replayed");
+  shop.runOne(singleOrderCommand(lamp));
+  assert.deepEqual(runEachForOutcome(shop, batchCommands([lamp])), ["key-reused"]);
+  assert.equal(shop.runOne(singleOrderCommand(lamp)).kind, "replayed");
 });
 
 test("a batch's idempotency key can be reused for a new batch once the stored reply of its first order has expired", () => {
   const shop = openShop();
-  const [first, second] = batch([lamp, rope]) as [CommandOf<"place">, CommandOf<"place">];
+  const [first, second] = batchCommands([lamp, rope]) as [CommandOf<"place">, CommandOf<"place">];
   shop.runOne(first);
   shop.run([tick, tick]);
   shop.runOne(second);
   shop.run(Array.from({ length: 30 }, () => tick));
   // Set the time directly instead of applying 30 days of ticks.
   shop.market.ticks = (rulesOf(latestRules).answerLifetimeTicks + 1) as typeof shop.market.ticks;
-  const other = batch([rope, rope]);
-  assert.deepEqual(outcomes(shop, other), ["placed", "placed"]);
-  assert.deepEqual(outcomes(shop, other), ["replayed", "replayed"]);
+  const other = batchCommands([rope, rope]);
+  assert.deepEqual(runEachForOutcome(shop, other), ["placed", "placed"]);
+  assert.deepEqual(runEachForOutcome(shop, other), ["replayed", "replayed"]);
 });
 
 test("replies stored under rules version 1 are still replayed after the market adopts version 2", () => {
   const shop = openShop(undefined, 1);
-  const stored = batch([lamp, rope]).map(
+  const stored = batchCommands([lamp, rope]).map(
     (command, place): CommandOf<"place"> => ({ ...command, id: { kind: "key", key: earlierKey(place) } }),
   );
-  assert.deepEqual(outcomes(shop, stored), ["placed", "placed"]);
+  assert.deepEqual(runEachForOutcome(shop, stored), ["placed", "placed"]);
   shop.runOne({ kind: "adopt-rules", version: 2 });
-  const again = batch([lamp, rope], (place) => [earlierKey(place)]);
-  assert.deepEqual(outcomes(shop, again), ["replayed", "replayed"]);
-  assert.deepEqual(outcomes(shop, stored), ["replayed", "replayed"]);
+  const again = batchCommands([lamp, rope], (place) => [earlierKey(place)]);
+  assert.deepEqual(runEachForOutcome(shop, again), ["replayed", "replayed"]);
+  assert.deepEqual(runEachForOutcome(shop, stored), ["replayed", "replayed"]);
   // A new request in the form of rules version 1 is refused: it may already have arrived in the new form.
   const late = order({ kind: "key", key: earlierKey(9) }, "buy", lamp);
-  assert.deepEqual(outcomes(shop, [late]), ["too-old"]);
+  assert.deepEqual(runEachForOutcome(shop, [late]), ["too-old"]);
   assert.equal(shop.orders.length, 2);
 });
 

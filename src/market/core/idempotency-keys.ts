@@ -12,10 +12,10 @@ import { ByteWriter } from "../../lib/bytes.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { equalHash } from "../../lib/hash128.ts";
 import type { Market } from "../state/market.ts";
-import type { StoredReply, Undecided } from "../state/reply.ts";
+import type { ReplyWithoutDecision, StoredReply } from "../state/reply.ts";
 import type { StoredRows } from "../state/stored-rows.ts";
 import type { Transaction } from "../state/transaction.ts";
-import { findKeyAnswer } from "../state/transaction.ts";
+import { findKeyedReply } from "../state/transaction.ts";
 import { hash } from "../values/field-codecs.ts";
 import type { AnswerId, BatchMember, ClientKeyId, KeyId, RequestId } from "../values/request-id.ts";
 
@@ -26,17 +26,17 @@ export interface NewRequest {
   readonly body: Hash128;
 }
 
-const scratch = new ByteWriter(32);
+const scratchWriter = new ByteWriter(32);
 
 /**
  * Derives the idempotency key for the order at index `place` of a batch. The order that is decided first uses the
  * batch's own key instead.
  */
 export function batchOrderKey(key: Hash128, place: number): Hash128 {
-  scratch.reset();
-  hash.write(scratch, key);
-  scratch.varint(place);
-  return scratch.hash();
+  scratchWriter.reset();
+  hash.write(scratchWriter, key);
+  scratchWriter.varint(place);
+  return scratchWriter.hash();
 }
 
 /**
@@ -77,13 +77,13 @@ export function deduplicate(
   transaction: Transaction,
   id: ClientKeyId | KeyId,
   body: Hash128,
-): Undecided | NewRequest {
+): ReplyWithoutDecision | NewRequest {
   if (id.kind === "key") return deduplicateLegacyKey(transaction, id.key, body);
   for (const key of id.earlier) {
-    const earlier = findRecentAnswer(transaction, key);
-    if (earlier !== undefined) return replay(transaction.market, earlier, body);
+    const earlier = findUnexpiredReply(transaction, key);
+    if (earlier !== undefined) return replayOrRefuse(transaction.market, earlier, body);
   }
-  const existing = findRecentAnswer(transaction, id.key);
+  const existing = findUnexpiredReply(transaction, id.key);
   return id.batch === undefined
     ? deduplicateSingle(transaction, id.key, existing, body)
     : deduplicateInBatch(transaction, id.key, id.batch, existing, body);
@@ -94,10 +94,14 @@ export function deduplicate(
  * without a stored reply is refused: its retry could arrive in the new form, would not match, and would be applied
  * again.
  */
-function deduplicateLegacyKey(transaction: Transaction, key: Hash128, body: Hash128): Undecided | NewRequest {
+function deduplicateLegacyKey(
+  transaction: Transaction,
+  key: Hash128,
+  body: Hash128,
+): ReplyWithoutDecision | NewRequest {
   const { market } = transaction;
-  const earlier = findRecentAnswer(transaction, key);
-  if (earlier !== undefined) return replay(market, earlier, body);
+  const earlier = findUnexpiredReply(transaction, key);
+  if (earlier !== undefined) return replayOrRefuse(market, earlier, body);
   if (market.rules.keysCoverBatches) return { kind: "too-old", position: market.position };
   return { kind: "fresh", id: { kind: "key", key }, body };
 }
@@ -107,9 +111,11 @@ function deduplicateSingle(
   key: Hash128,
   existing: StoredReply | undefined,
   body: Hash128,
-): Undecided | NewRequest {
+): ReplyWithoutDecision | NewRequest {
   if (existing === undefined) return { kind: "fresh", id: { kind: "key", key }, body };
-  return placeInBatch(existing) === undefined ? replay(market, existing, body) : keyReused(market);
+  return placeInBatch(existing) === undefined
+    ? replayOrRefuse(market, existing, body)
+    : keyReusedReply(market);
 }
 
 function deduplicateInBatch(
@@ -118,16 +124,18 @@ function deduplicateInBatch(
   { place, content }: BatchMember,
   existing: StoredReply | undefined,
   body: Hash128,
-): Undecided | NewRequest {
+): ReplyWithoutDecision | NewRequest {
   const { market } = transaction;
   if (existing === undefined) return { kind: "fresh", id: { kind: "key", key, place }, body: content };
   const existingPlace = placeInBatch(existing);
-  if (existingPlace === undefined) return keyReused(market);
-  if (existingPlace === place || !equalHash(existing.body, content)) return replay(market, existing, content);
+  if (existingPlace === undefined) return keyReusedReply(market);
+  if (existingPlace === place || !equalHash(existing.body, content))
+    return replayOrRefuse(market, existing, content);
   const own = batchOrderKey(key, place);
-  const earlier = findRecentAnswer(transaction, own);
+  const earlier = findUnexpiredReply(transaction, own);
   // A reply that is older than the one under the batch's key belongs to an expired batch with the same idempotency key.
-  if (earlier !== undefined && earlier.position > existing.position) return replay(market, earlier, body);
+  if (earlier !== undefined && earlier.position > existing.position)
+    return replayOrRefuse(market, earlier, body);
   return { kind: "fresh", id: { kind: "key", key: own }, body };
 }
 
@@ -140,18 +148,18 @@ function placeInBatch({ id }: StoredReply): number | undefined {
 }
 
 /** Returns the reply stored under this idempotency key, unless it has expired. */
-function findRecentAnswer(transaction: Transaction, key: Hash128): StoredReply | undefined {
+function findUnexpiredReply(transaction: Transaction, key: Hash128): StoredReply | undefined {
   const { ticks, rules } = transaction.market;
-  const answer = findKeyAnswer(transaction, key);
+  const answer = findKeyedReply(transaction, key);
   return answer !== undefined && ticks - answer.tick <= rules.answerLifetimeTicks ? answer : undefined;
 }
 
-function keyReused(market: Market): Undecided {
+function keyReusedReply(market: Market): ReplyWithoutDecision {
   return { kind: "key-reused", position: market.position };
 }
 
 /** Returns the stored reply to a repeated request, or `key-reused` if the request's body differs from the original. */
-export function replay(market: Market, earlier: StoredReply, body: Hash128): Undecided {
-  if (!equalHash(earlier.body, body)) return keyReused(market);
+export function replayOrRefuse(market: Market, earlier: StoredReply, body: Hash128): ReplyWithoutDecision {
+  if (!equalHash(earlier.body, body)) return keyReusedReply(market);
   return { kind: "replayed", position: market.position, answer: earlier };
 }

@@ -23,7 +23,7 @@ const workPerItem = 5;
 
 const commandDefaults = { since: 1, loads: nothing, replies: [], refusals: [], changes: [] } as const;
 
-function addsItems(_: unknown, writeSet: WriteSet): void {
+function affectsAllAndAddsItems(_: unknown, writeSet: WriteSet): void {
   allItemsAffected(_, writeSet);
   writeSet.forecast.additions++;
 }
@@ -36,7 +36,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
     code: 10,
     from: "leader",
     body: { rules: rulesVersion(2, latestRules), definition: marketDefinition },
-    affects: addsItems,
+    affects: affectsAllAndAddsItems,
     work: ({ definition }) => workPerItem * definition.items.length,
     decide(transaction, { rules, definition }) {
       const { market } = transaction;
@@ -69,7 +69,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       code: 11,
       from: "leader",
       body: { after: varint(), items: itemDefinitions },
-      affects: addsItems,
+      affects: affectsAllAndAddsItems,
       work: ({ items }) => workPerItem * items.length,
       decide(transaction, { after, items }) {
         const isNext = transaction.market.items.length === after && !isBootstrapped(transaction.market);

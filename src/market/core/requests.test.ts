@@ -3,13 +3,13 @@ import { test } from "node:test";
 import {
   acknowledgement,
   goods,
+  idempotencyKeyId,
   inSession,
   named,
   openShop,
   order,
   Shop,
   tick,
-  underKey,
 } from "../../app/fixture.test-support.ts";
 import { latestRules, restoreMarket, rulesOf } from "../../app/schema.ts";
 import { sessionId, ticks } from "../../lib/units.ts";
@@ -19,7 +19,7 @@ import type { RequestId } from "../values/request-id.ts";
 const { answerLifetimeTicks, sessionsMax } = rulesOf(latestRules);
 
 /** Advances the market's clock by `byTicks`, without applying tick commands. */
-function later(shop: Shop, byTicks: number): Shop {
+function shopAfterTicks(shop: Shop, byTicks: number): Shop {
   const state = marketState(shop.market);
   const counters = { ...state.counters, ticks: ticks(state.counters.ticks + byTicks) };
   return new Shop(restoreMarket({ ...state, counters }), shop);
@@ -27,7 +27,7 @@ function later(shop: Shop, byTicks: number): Shop {
 
 for (const [what, id] of [
   ["the same session and sequence number", inSession(0)],
-  ["the same idempotency key", underKey(7)],
+  ["the same idempotency key", idempotencyKeyId(7)],
 ] as const) {
   test(`a request repeated with ${what} and the same body gets the stored reply`, () => {
     const shop = openShop();
@@ -84,9 +84,9 @@ test("two idempotency keys whose hashes share their first 32 bits are treated as
   const shop = openShop();
   const other: RequestId = { kind: "client", key: [7, 1, 2, 4], earlier: [] };
   const { replies } = shop.run([
-    order(underKey(7), "buy", named("Lamp", 1)),
+    order(idempotencyKeyId(7), "buy", named("Lamp", 1)),
     order(other, "buy", named("Lamp", 2)),
-    order(underKey(7), "buy", named("Lamp", 1)),
+    order(idempotencyKeyId(7), "buy", named("Lamp", 1)),
   ]);
   assert.deepEqual(
     replies.map((reply) => reply.kind),
@@ -96,10 +96,10 @@ test("two idempotency keys whose hashes share their first 32 bits are treated as
 
 test("an idempotency key is remembered for its whole lifetime, and can be reused one tick later", () => {
   const shop = openShop();
-  const command = order(underKey(1), "buy", named("Lamp", 1));
+  const command = order(idempotencyKeyId(1), "buy", named("Lamp", 1));
   shop.runOne(command);
-  assert.equal(later(shop, answerLifetimeTicks).runOne(command).kind, "replayed");
-  const next = later(shop, answerLifetimeTicks + 1);
+  assert.equal(shopAfterTicks(shop, answerLifetimeTicks).runOne(command).kind, "replayed");
+  const next = shopAfterTicks(shop, answerLifetimeTicks + 1);
   assert.equal(next.runOne(command).kind, "placed");
   assert.equal(next.runOne(command).kind, "replayed");
 });
@@ -170,7 +170,7 @@ test("acknowledging the largest possible sequence number deletes the stored repl
   const shop = openShop();
   shop.runOne(order(inSession(0), "buy", named("Lamp", 1)));
   shop.runOne(acknowledgement(Number.MAX_SAFE_INTEGER));
-  assert.equal(shop.sessionAnswers.size, 0);
+  assert.equal(shop.repliesBySession.size, 0);
 });
 
 test("a stored reply that one log entry both creates and deletes does not appear in that entry's row changes", () => {
@@ -185,10 +185,10 @@ test("a stored reply that one log entry both creates and deletes does not appear
     rows.answers.map((answer) => answer.position),
     [4],
   );
-  assert.equal(shop.recomputedHash(), openHash(shop));
+  assert.equal(shop.recomputedHash(), formattedStateHash(shop));
 });
 
-function openHash(shop: Shop): string {
+function formattedStateHash(shop: Shop): string {
   const { hash } = marketState(shop.market).counters;
   return [...hash]
     .reverse()
@@ -199,26 +199,26 @@ function openHash(shop: Shop): string {
 test("a tick closes a session that was idle for longer than stored replies last, and deletes its replies", () => {
   const shop = openShop();
   shop.run([order(inSession(0), "buy", named("Lamp", 1)), { kind: "open-session" }]);
-  const next = later(shop, answerLifetimeTicks + 3_600 - (answerLifetimeTicks % 3_600) - 1);
+  const next = shopAfterTicks(shop, answerLifetimeTicks + 3_600 - (answerLifetimeTicks % 3_600) - 1);
   next.run([order(inSession(0, 4), "buy", named("Lamp", 1)), tick]);
-  assert.deepEqual(next.closed, [2]);
+  assert.deepEqual(next.closedSessions, [2]);
   assert.deepEqual(next.lastRows?.forgotten, [{ session: 2, sequence: 0 }]);
   assert.equal(next.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "too-old");
   assert.equal(next.runOne(order(inSession(1, 4), "buy", named("Lamp", 1))).kind, "placed");
 });
 
 test("a session that was idle for exactly the lifetime of stored replies stays open", () => {
-  const next = later(openShop(), answerLifetimeTicks - 1);
+  const next = shopAfterTicks(openShop(), answerLifetimeTicks - 1);
   next.runOne(tick);
-  assert.deepEqual(next.closed, []);
+  assert.deepEqual(next.closedSessions, []);
 });
 
 test("opening a session at the maximum number of sessions closes the one that has been idle longest", () => {
   const shop = openShop();
   shop.run(Array.from({ length: sessionsMax - 1 }, () => ({ kind: "open-session" }) as const));
-  assert.deepEqual(shop.closed, []);
+  assert.deepEqual(shop.closedSessions, []);
   shop.run([tick, acknowledgement(0, [], 2), { kind: "open-session" }]);
-  assert.deepEqual(shop.closed, [3]);
+  assert.deepEqual(shop.closedSessions, [3]);
   assert.equal(shop.market.sessions.size, sessionsMax);
   assert.ok(shop.market.sessions.has(sessionId(2)));
 });
@@ -226,8 +226,8 @@ test("opening a session at the maximum number of sessions closes the one that ha
 test("adding an item is refused if its name is taken in any spelling, or if its stock exceeds the maximum", () => {
   const shop = openShop(goods);
   const { replies } = shop.run([
-    { kind: "add-item", id: underKey(1), item: { name: "lAMP", priceMinor: 1, quantity: 1 } },
-    { kind: "add-item", id: underKey(2), item: { name: "Kite", priceMinor: 1, quantity: 101 } },
+    { kind: "add-item", id: idempotencyKeyId(1), item: { name: "lAMP", priceMinor: 1, quantity: 1 } },
+    { kind: "add-item", id: idempotencyKeyId(2), item: { name: "Kite", priceMinor: 1, quantity: 101 } },
   ]);
   assert.deepEqual(
     replies.map((reply) => reply.kind === "refused" && reply.refusal),

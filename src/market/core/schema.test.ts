@@ -6,19 +6,20 @@ import { position, ticks } from "../../lib/units.ts";
 import { change } from "../changes/change.ts";
 import { ruleSet } from "../rules.ts";
 import { type Outcome, type ReplyKind, refusal, reply, type StoredReply } from "../state/reply.ts";
-import { cells, values } from "../tables/sample-tables.test-support.ts";
+import { cellsTable, valuesTable } from "../tables/sample-tables.test-support.ts";
 import { type CommandKind, command, noItems, nothing, outsideBody } from "./command.ts";
 import type { Feature } from "./feature.ts";
 import { query } from "./query.ts";
-import { assemble } from "./schema.ts";
+import { assembleSchema } from "./schema.ts";
 
-const replyOf = (kind: string, code: number): ReplyKind =>
+const makeReply = (kind: string, code: number): ReplyKind =>
   reply({ kind, code, fields: {}, remembered: "reply", describe: () => kind });
-const changeOf = (kind: string, code: number) =>
+const makeChange = (kind: string, code: number) =>
   change({ kind, code, fields: {}, personal: undefined, movements: () => [], show: () => ({ number: 0 }) });
-const queryOf = (kind: string, code: number) => query({ kind, code, fields: {}, row: string, run: () => [] });
+const makeQuery = (kind: string, code: number) =>
+  query({ kind, code, fields: {}, row: string, run: () => [] });
 
-function commandOf(kind: string, code: number, more: Partial<CommandKind> = {}): CommandKind {
+function makeCommand(kind: string, code: number, more: Partial<CommandKind> = {}): CommandKind {
   const described = command({
     ...{ kind, code, since: 1, from: "frontend", loads: nothing, affects: noItems, work: 1 },
     body: { text: string, limit: outsideBody(varint()) },
@@ -28,31 +29,34 @@ function commandOf(kind: string, code: number, more: Partial<CommandKind> = {}):
   return { ...described, ...more };
 }
 
-function featureOf(name: string, parts: Partial<Feature>): Feature {
+function makeFeature(name: string, parts: Partial<Feature>): Feature {
   return { name, tables: [], commands: [], queries: [], ...parts };
 }
 
-const noted = replyOf("noted", 50);
-const tooLong = refusal("too-long", 50, { length: varint() }, ({ length }) => `${length} letters`);
-const noteAdded = changeOf("note-added", 50);
+const notedReply = makeReply("noted", 50);
+const tooLongRefusal = refusal("too-long", 50, { length: varint() }, ({ length }) => `${length} letters`);
+const noteAdded = makeChange("note-added", 50);
 const gauge = { help: "", of: () => 0 };
-const notes = featureOf("notes", {
+const notes = makeFeature("notes", {
   rules: ruleSet({ notesMax: 1 }, { 3: { notesMax: 2 } }),
-  tables: [{ ...values, since: 2, later: { column: ["note_columns", "line", "column"] } }],
-  commands: [commandOf("note", 50, { replies: [noted], refusals: [tooLong], changes: [noteAdded] })],
-  queries: [queryOf("notes", 50)],
+  tables: [{ ...valuesTable, since: 2, later: { column: ["note_columns", "line", "column"] } }],
+  commands: [
+    makeCommand("note", 50, { replies: [notedReply], refusals: [tooLongRefusal], changes: [noteAdded] }),
+  ],
+  queries: [makeQuery("notes", 50)],
   gauges: { bazaar_notes: gauge },
 });
 const noPolicies = { commands: {}, onStockReleased: [] };
-const schema = assemble([notes], noPolicies);
+const schema = assembleSchema([notes], noPolicies);
 
 /** Returns the parts of a second feature that has one command, with these properties overridden. */
-const commanding = (more: Partial<CommandKind>): Partial<Feature> => ({
-  commands: [commandOf("other", 51, more)],
+const withOneCommand = (more: Partial<CommandKind>): Partial<Feature> => ({
+  commands: [makeCommand("other", 51, more)],
 });
-const assembleWith = (parts: Partial<Feature>) => assemble([notes, featureOf("others", parts)], noPolicies);
+const assembleWith = (parts: Partial<Feature>) =>
+  assembleSchema([notes, makeFeature("others", parts)], noPolicies);
 
-function bytesOf<T>(codec: Codec<T>, value: T): Uint8Array {
+function encodeAndVerify<T>(codec: Codec<T>, value: T): Uint8Array {
   const writer = new ByteWriter(64);
   codec.write(writer, value);
   const bytes = writer.copy();
@@ -66,8 +70,8 @@ const note = { kind: "note", text: "a", limit: 7 };
 const signedNote = { ...note, author: "b" };
 
 test("an encoded command starts with its code, or with its second code if it uses fields that were added later", () => {
-  assert.deepEqual([...bytesOf(schema.command, note)], [50, 1, 97, 7]);
-  assert.deepEqual([...bytesOf(schema.command, signedNote)], [150, 1, 97, 7, 1, 1, 98]);
+  assert.deepEqual([...encodeAndVerify(schema.command, note)], [50, 1, 97, 7]);
+  assert.deepEqual([...encodeAndVerify(schema.command, signedNote)], [150, 1, 97, 7, 1, 1, 98]);
   assert.equal(schema.kindOf(signedNote), notes.commands[0]);
 });
 
@@ -79,7 +83,7 @@ test("the schema rejects command codes, reply codes and table names that no feat
 });
 
 test("a command's body hash covers its kind and all its fields, except those marked `outsideBody`", () => {
-  const both = assembleWith(commanding({}));
+  const both = assembleWith(withOneCommand({}));
   const hashWith = (fields: object) => both.bodyHash({ ...note, ...fields });
   assert.deepEqual(hashWith({ limit: 8 }), hashWith({}));
   for (const fields of [{ text: "b" }, { author: "b" }, { kind: "other" }])
@@ -98,7 +102,7 @@ test("stored replies of every kind survive encoding and decoding, and have disti
     const id = { kind: "key", key: [1, 2, 3, 4] } as const;
     const answer: StoredReply = { id, body: [5, 6, 7, 8], tick: ticks(2), position: position(3), outcome };
     const replayed = { kind: "replayed", position: position(4), answer };
-    bytesOf(schema.reply, replayed);
+    encodeAndVerify(schema.reply, replayed);
     return schema.answerHash(answer).join();
   });
   assert.equal(new Set(hashes).size, outcomes.length);
@@ -106,16 +110,16 @@ test("stored replies of every kind survive encoding and decoding, and have disti
 });
 
 test("a journal row can encode changes declared by a command and by a feature's tick", () => {
-  const tick = { changes: [changeOf("ticked", 51)], affects: noItems, run() {} };
+  const tick = { changes: [makeChange("ticked", 51)], affects: noItems, run() {} };
   const entries = [{ kind: "note-added" }, { kind: "ticked" }];
-  bytesOf(assembleWith({ tick }).journalRow, { position: position(1), at: 0, entries });
+  encodeAndVerify(assembleWith({ tick }).journalRow, { position: position(1), at: 0, entries });
 });
 
 test("the latest rules version is the highest that any table, command or rule set declares", () => {
   const next = schema.latestRules + 1;
   const newer = [
-    { tables: [{ ...cells, since: next }] },
-    commanding({ since: next }),
+    { tables: [{ ...cellsTable, since: next }] },
+    withOneCommand({ since: next }),
     { rules: ruleSet({}, { [next]: {} }) },
   ];
   for (const parts of newer) assert.equal(assembleWith(parts).rulesOf(next).version, next);
@@ -128,55 +132,65 @@ test("a versioned rule keeps its value in later versions until one of them chang
 });
 
 test("the schema lists the items and sessions tables first, then the features' tables from oldest to newest", () => {
-  const names = assembleWith({ tables: [cells] }).tables.map(({ name }) => name);
+  const names = assembleWith({ tables: [cellsTable] }).tables.map(({ name }) => name);
   assert.deepEqual(names, ["items", "sessions", "cells", "values"]);
 });
 
 test("two commands may declare the same reply, refusal and change without a conflict", () => {
-  const shared = assembleWith(commanding({ replies: [noted], refusals: [tooLong], changes: [noteAdded] }));
-  assert.equal(shared.kindOfReply({ kind: "noted", position: position(1) }), noted);
+  const shared = assembleWith(
+    withOneCommand({ replies: [notedReply], refusals: [tooLongRefusal], changes: [noteAdded] }),
+  );
+  assert.equal(shared.kindOfReply({ kind: "noted", position: position(1) }), notedReply);
 });
 
 const conflicts: readonly (readonly [what: string, parts: Partial<Feature>, message: RegExp])[] = [
   ["the name of another feature", { name: "notes" }, /feature notes is taken/],
-  ["a table's code", { tables: [{ ...cells, code: values.code }] }, /code 201 is taken/],
-  ["the code of the journal's hashes", { tables: [{ ...cells, code: 6 }] }, /code 6 is taken/],
-  ["a table's code above 255", { tables: [{ ...cells, code: 256 + 201 }] }, /457 of cells is above 255/],
-  ["a table's name", { tables: [{ ...cells, name: "items" }] }, /table items is taken/],
+  ["a table's code", { tables: [{ ...cellsTable, code: valuesTable.code }] }, /code 201 is taken/],
+  ["the code of the journal's hashes", { tables: [{ ...cellsTable, code: 6 }] }, /code 6 is taken/],
+  ["a table's code above 255", { tables: [{ ...cellsTable, code: 256 + 201 }] }, /457 of cells is above 255/],
+  ["a table's name", { tables: [{ ...cellsTable, name: "items" }] }, /table items is taken/],
   [
     "a table named like a part of the state",
-    { tables: [{ ...cells, name: "counters" }] },
+    { tables: [{ ...cellsTable, name: "counters" }] },
     /counters is taken/,
   ],
   [
     "the SQL table of a later field",
-    { tables: [{ ...cells, later: { value: ["note_columns", "line", "value"] } }] },
+    { tables: [{ ...cellsTable, later: { value: ["note_columns", "line", "value"] } }] },
     /table note_columns is taken/,
   ],
   ["a rule's name", { rules: ruleSet({ notesMax: 5 }) }, /notesMax is taken/],
   ["a rule named `version`", { rules: ruleSet({ version: 5 }) }, /version is taken/],
   ["a gauge's name", { gauges: { bazaar_notes: gauge } }, /bazaar_notes is taken/],
-  ["a command's code", { commands: [commandOf("other", 50)] }, /command: the code 50 of other/],
+  ["a command's code", { commands: [makeCommand("other", 50)] }, /command: the code 50 of other/],
   [
     "the code of a command's later fields",
-    commanding({ code: 150, body: commandOf("other", 51).body }),
+    withOneCommand({ code: 150, body: makeCommand("other", 51).body }),
     /code 150/,
   ],
-  ["a command's name", { commands: [commandOf("note", 51)] }, /note is described twice/],
-  ["the name of a kernel's command", { commands: [commandOf("tick", 51)] }, /tick is described twice/],
-  ["a reply's code", commanding({ replies: [replyOf("other", 50)] }), /code 50 of other/],
-  ["the code of a kernel's reply", commanding({ replies: [replyOf("other", 4)] }), /code 4 of replayed/],
-  ["the code of a remembered order", commanding({ replies: [replyOf("other", 0)] }), /code 0 of other/],
+  ["a command's name", { commands: [makeCommand("note", 51)] }, /note is described twice/],
+  ["the name of a kernel's command", { commands: [makeCommand("tick", 51)] }, /tick is described twice/],
+  ["a reply's code", withOneCommand({ replies: [makeReply("other", 50)] }), /code 50 of other/],
+  [
+    "the code of a kernel's reply",
+    withOneCommand({ replies: [makeReply("other", 4)] }),
+    /code 4 of replayed/,
+  ],
+  ["the code of a remembered order", withOneCommand({ replies: [makeReply("other", 0)] }), /code 0 of other/],
   [
     "the code of a remembered cancellation",
-    commanding({ replies: [replyOf("other", 9)] }),
+    withOneCommand({ replies: [makeReply("other", 9)] }),
     /code 9 of other/,
   ],
-  ["a reply's name", commanding({ replies: [replyOf("noted", 51)] }), /noted is described twice/],
-  ["a refusal's code", commanding({ refusals: [refusal("other", 50, {})] }), /refusal: the code 50 of other/],
-  ["a change's code", commanding({ changes: [changeOf("other", 50)] }), /change: the code 50 of other/],
-  ["a query's code", { queries: [queryOf("other", 50)] }, /query: the code 50 of other/],
-  ["a query's name", { queries: [queryOf("notes", 51)] }, /notes is described twice/],
+  ["a reply's name", withOneCommand({ replies: [makeReply("noted", 51)] }), /noted is described twice/],
+  [
+    "a refusal's code",
+    withOneCommand({ refusals: [refusal("other", 50, {})] }),
+    /refusal: the code 50 of other/,
+  ],
+  ["a change's code", withOneCommand({ changes: [makeChange("other", 50)] }), /change: the code 50 of other/],
+  ["a query's code", { queries: [makeQuery("other", 50)] }, /query: the code 50 of other/],
+  ["a query's name", { queries: [makeQuery("notes", 51)] }, /notes is described twice/],
 ];
 
 for (const [what, parts, message] of conflicts) {

@@ -79,26 +79,26 @@ function latestRulesOf(features: readonly Feature[]): number {
 /**
  * The first byte of a stored reply that consists only of an order's number. Replies stored in full use the other codes.
  */
-const numberCodes = { order: 0, cancellation: 9 } as const;
+const orderOutcomeCodes = { order: 0, cancellation: 9 } as const;
 
-function answerCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
+function storedReplyCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
   const remembered = replies.filter((each) => each.remembered === "reply");
   for (const { name, code } of remembered)
     assert(
-      code !== numberCodes.order && code !== numberCodes.cancellation,
+      code !== orderOutcomeCodes.order && code !== orderOutcomeCodes.cancellation,
       `an answer: the code ${code} of ${name} is taken`,
     );
   const written = union("an answer", byKind, remembered);
   const outcome: Codec<Outcome> = {
     write(writer, value) {
       if (value.kind === "reply") return written.write(writer, value.reply);
-      writer.u8(numberCodes[value.kind]);
+      writer.u8(orderOutcomeCodes[value.kind]);
       writer.varint(value.number);
     },
     read(reader) {
       const code = reader.u8();
-      if (code === numberCodes.order) return { kind: "order", number: orderNumber(reader.varint()) };
-      if (code === numberCodes.cancellation)
+      if (code === orderOutcomeCodes.order) return { kind: "order", number: orderNumber(reader.varint()) };
+      if (code === orderOutcomeCodes.cancellation)
         return { kind: "cancellation", number: orderNumber(reader.varint()) };
       const found = remembered.find((each) => each.code === code);
       if (found === undefined) throw new DecodeError(`a stored reply has the unknown kind ${code}`);
@@ -114,7 +114,7 @@ function answerCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
   });
 }
 
-function replyParts(
+function buildReplyCodecs(
   commands: readonly CommandKind[],
   gate: GateRules | undefined,
 ): Pick<Schema, "answer" | "answerHash" | "reply" | "kindOfReply" | "isTransient"> {
@@ -129,7 +129,7 @@ function replyParts(
     describe,
   );
   const decided: readonly ReplyKind[] = [refused, ...commands.flatMap((each) => each.replies)];
-  const answer = answerCodec(decided);
+  const answer = storedReplyCodec(decided);
   const replayed = reply({
     kind: "replayed",
     code: 4,
@@ -151,7 +151,7 @@ function replyParts(
   };
 }
 
-function changeParts(
+function buildChangeCodecs(
   changes: readonly ChangeKind[],
 ): Pick<Schema, "journalRow" | "journalHash" | "changeRow" | "movements" | "personalField" | "kindOfChange"> {
   const listOf = (kinds: readonly Member<AnyChange>[]) => list(union("a change", byKind, kinds), 1);
@@ -212,7 +212,7 @@ function assertDistinct(
 }
 
 /** Combines features and policies into a schema. Throws if two descriptions have the same name or code. */
-export function assemble(features: readonly Feature[], policies: AnyPolicyTable): Schema {
+export function assembleSchema(features: readonly Feature[], policies: AnyPolicyTable): Schema {
   const latestRules = latestRulesOf(features);
   const ruleSets = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])];
   const versions = ruleVersions(ruleSets, latestRules);
@@ -269,8 +269,8 @@ export function assemble(features: readonly Feature[], policies: AnyPolicyTable)
     },
     gate,
     onStockReleased: policies.onStockReleased,
-    ...replyParts(commands, gate),
-    ...changeParts(
+    ...buildReplyCodecs(commands, gate),
+    ...buildChangeCodecs(
       [
         ...commands,
         ...features.flatMap(({ tick }) => tick ?? []),

@@ -8,7 +8,7 @@ import { sessionId } from "../../lib/units.ts";
 import type { Session } from "../state/market.ts";
 import { allAnswers, emptyAnswers } from "../state/session-answers.ts";
 import type { Transaction } from "../state/transaction.ts";
-import { closeSession, forgetInSession, recordSessionChange } from "../state/transaction.ts";
+import { closeSession, deleteSessionReply, recordSessionChange } from "../state/transaction.ts";
 import type { SessionRow } from "../tables/rows.ts";
 
 /** Opens a session, and returns its id, which is the command's position. */
@@ -61,7 +61,7 @@ export function acknowledge(transaction: Transaction, command: Omit<SessionRow, 
 }
 
 /** If the session has too many stored replies, drops the oldest quarter of them. */
-export function limitAnswers(transaction: Transaction, session: Session): void {
+export function limitStoredReplies(transaction: Transaction, session: Session): void {
   if (session.answers.size <= transaction.market.rules.sessionAnswersMax) return;
   const held = allAnswers(session.answers);
   const below = held[Math.floor(held.length / 4)]?.sequence ?? session.below;
@@ -83,14 +83,14 @@ function acknowledgeBelow(
   const kept = new Set(stillOpen);
   if (below - session.below <= session.answers.size) {
     for (const sequence of session.open)
-      if (!kept.has(sequence)) forgetInSession(transaction, session, sequence);
+      if (!kept.has(sequence)) deleteSessionReply(transaction, session, sequence);
     for (let sequence = session.below; sequence < below; sequence++) {
-      if (!kept.has(sequence)) forgetInSession(transaction, session, sequence);
+      if (!kept.has(sequence)) deleteSessionReply(transaction, session, sequence);
     }
   } else {
     // The range of sequence numbers is larger than the number of stored replies, so iterate over the replies.
     for (const { sequence } of allAnswers(session.answers)) {
-      if (sequence < below && !kept.has(sequence)) forgetInSession(transaction, session, sequence);
+      if (sequence < below && !kept.has(sequence)) deleteSessionReply(transaction, session, sequence);
     }
   }
   session.below = below;

@@ -10,7 +10,7 @@ import type { Market } from "../state/market.ts";
 import { newOrderNumber } from "../state/order-numbers.ts";
 
 /** The possible effects of commands that are appended but not yet applied to the market. */
-export interface Forecast {
+export interface PendingEffects {
   ticks: number;
   /** The number of commands that may add items, or give an item a sku. */
   additions: number;
@@ -30,7 +30,7 @@ export interface Forecast {
 }
 
 /** What is known about the earlier log entries that are not applied yet. */
-export interface Unapplied extends Readonly<Forecast> {
+export interface UnappliedEntries extends Readonly<PendingEffects> {
   /**
    * Returns the write sets of the unapplied entries, if known. It is a function so that write sets do not keep each
    * other in memory.
@@ -38,9 +38,9 @@ export interface Unapplied extends Readonly<Forecast> {
   readonly writeSets?: () => readonly WriteSet[];
 }
 
-export function sumForecasts(forecasts: Iterable<Readonly<Forecast>>): Forecast {
+export function sumForecasts(forecasts: Iterable<Readonly<PendingEffects>>): PendingEffects {
   const counts = { ticks: 0, additions: 0, renames: 0, relinks: 0, orders: 0 };
-  const sum: Forecast = { ...counts, revised: [], shortestTimer: Number.POSITIVE_INFINITY };
+  const sum: PendingEffects = { ...counts, revised: [], shortestTimer: Number.POSITIVE_INFINITY };
   for (const { ticks, additions, renames, relinks, revised, orders, shortestTimer } of forecasts) {
     sum.relinks += relinks;
     for (const row of revised) sum.revised.push(row);
@@ -57,47 +57,47 @@ export class WriteSet {
   /** The market's applied state, without this entry and the other unapplied ones. */
   readonly market: Market;
   /** The possible effects of those commands of this entry that were added to the write set so far. */
-  readonly forecast: Forecast = sumForecasts([]);
+  readonly forecast: PendingEffects = sumForecasts([]);
   readonly items = new Set<ItemId>();
   /** Whether item lists, or the set of existing items, may change. */
   lists = false;
   /** Whether any item may change. */
   all = false;
-  readonly #earlier: Unapplied;
+  readonly #earlierEntries: UnappliedEntries;
   readonly #itemsOfOrder: (order: OrderNumber) => readonly ItemId[] | undefined;
 
   /** `itemsOfOrder` returns `undefined` if the order's items are unknown. */
   constructor(
     market: Market,
-    earlier: Unapplied,
+    earlier: UnappliedEntries,
     itemsOfOrder: (order: OrderNumber) => readonly ItemId[] | undefined,
   ) {
     this.market = market;
-    this.#earlier = earlier;
+    this.#earlierEntries = earlier;
     this.#itemsOfOrder = itemsOfOrder;
   }
 
   /** The tick that the market will have reached when the current command is applied. */
   get tick(): number {
-    return this.market.ticks + this.#earlier.ticks + this.forecast.ticks;
+    return this.market.ticks + this.#earlierEntries.ticks + this.forecast.ticks;
   }
 
   /** The shortest timer that any unapplied command before the current one sets, in ticks. */
   get shortestTimer(): number {
-    return Math.min(this.#earlier.shortestTimer, this.forecast.shortestTimer);
+    return Math.min(this.#earlierEntries.shortestTimer, this.forecast.shortestTimer);
   }
 
   /** Whether any unapplied command before the current one may have this kind of effect. */
   isPending(what: "additions" | "renames" | "relinks"): boolean {
-    return this.#earlier[what] + this.forecast[what] > 0;
+    return this.#earlierEntries[what] + this.forecast[what] > 0;
   }
 
   /**
    * Whether an unapplied command before the current one may replace the lines of the hold whose id starts with the 32
    * bits `row`.
    */
-  isRevised(row: number): boolean {
-    return this.#earlier.revised.includes(row) || this.forecast.revised.includes(row);
+  mayHoldBeChanged(row: number): boolean {
+    return this.#earlierEntries.revised.includes(row) || this.forecast.revised.includes(row);
   }
 
   /**
@@ -109,7 +109,7 @@ export class WriteSet {
     if (this.isPending("relinks")) this.all = true;
     if (this.all) return;
     const mayBeRenamed = this.isPending("renames");
-    const mayBeNew = mayBeRenamed || this.#earlier.additions + this.forecast.additions > 0;
+    const mayBeNew = mayBeRenamed || this.#earlierEntries.additions + this.forecast.additions > 0;
     const isUncertain = reference.kind === "sku" ? mayBeNew : reference.kind === "name" && mayBeRenamed;
     const item = isUncertain
       ? undefined
@@ -121,7 +121,7 @@ export class WriteSet {
 
   /** Adds every item that an unapplied command before the current one may change or create. */
   addUnappliedItems(): void {
-    const earlier = this.#earlier.writeSets?.();
+    const earlier = this.#earlierEntries.writeSets?.();
     if (earlier === undefined || [this, ...earlier].some(({ all, lists }) => all || lists)) this.all = true;
     else for (const { items } of earlier) for (const item of items) this.items.add(item);
   }
@@ -129,7 +129,7 @@ export class WriteSet {
   /** Adds the items of an order to the write set. It must be the first order that the command's `loads` lists. */
   addItemsOfOrder(order: OrderNumber): void {
     // No such order can exist yet, so the command changes nothing.
-    if (order >= newOrderNumber(this.market) + this.#earlier.orders + this.forecast.orders) return;
+    if (order >= newOrderNumber(this.market) + this.#earlierEntries.orders + this.forecast.orders) return;
     const items = this.#itemsOfOrder(order);
     if (items === undefined) this.all = true;
     else for (const item of items) this.items.add(item);

@@ -27,12 +27,12 @@ const currencies: readonly (readonly [decimals: number, codes: string])[] = [
 /** The maximum number of decimals of any currency. */
 export const decimalsMax = 4;
 
-const decimalsOf: ReadonlyMap<string, number> = new Map(
+const decimalsByCurrency: ReadonlyMap<string, number> = new Map(
   currencies.flatMap(([decimals, codes]) => codes.split(" ").map((code) => [code, decimals] as const)),
 );
 
 export function isCurrency(code: string): boolean {
-  return decimalsOf.has(code);
+  return decimalsByCurrency.has(code);
 }
 
 /**
@@ -40,7 +40,7 @@ export function isCurrency(code: string): boolean {
  * codes.
  */
 export function currencyDecimals(currency: string): number {
-  return decimalsOf.get(currency) ?? 2;
+  return decimalsByCurrency.get(currency) ?? 2;
 }
 
 /**
@@ -53,10 +53,10 @@ const formerDecimals: ReadonlyMap<string, number> = new Map([
   ["UYW", 2],
 ]);
 
-export type Money = Pick<MarketDefinition, "currency" | "decimals">;
+export type CurrencySettings = Pick<MarketDefinition, "currency" | "decimals">;
 
 /** The number of decimals of a market's amounts. */
-export function marketDecimals({ currency, decimals }: Money): number {
+export function marketDecimals({ currency, decimals }: CurrencySettings): number {
   return decimals ?? formerDecimals.get(currency) ?? currencyDecimals(currency);
 }
 
@@ -64,7 +64,7 @@ export function marketDecimals({ currency, decimals }: Money): number {
  * Returns the currency fields of a new market's definition. `decimals` is stored only if earlier releases used another
  * number.
  */
-export function moneyIn(currency: string): Money {
+export function currencySettingsFor(currency: string): CurrencySettings {
   return formerDecimals.has(currency) ? { currency, decimals: currencyDecimals(currency) } : { currency };
 }
 

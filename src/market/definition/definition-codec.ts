@@ -34,7 +34,7 @@ function firstProblem([first]: readonly DefinitionProblem[]): string | undefined
   return first && `invalid market definition: ${first.path} ${first.problem}`;
 }
 
-const stock = integer(0, requestLimits.stockMax, "a stock");
+const stockQuantity = integer(0, requestLimits.stockMax, "a stock");
 
 export const locationFields = { name: locationName, sells: flag(1) } satisfies Fields<LocationDefinition>;
 
@@ -45,55 +45,55 @@ const uncheckedItem = record("an item", {
   sku: optional(4, text("a sku")),
   terms: optional(8, itemTerms),
   priceMinor: price,
-  quantity: stock,
+  quantity: stockQuantity,
   product: optional(16, productRequest),
   uses: optional(32, usesRequest),
   hasNoStock: optional(64, constant(true)),
-  stocks: optional(128, perLocation(record("a stock", { location: locationName, quantity: stock }))),
+  stocks: optional(128, perLocation(record("a stock", { location: locationName, quantity: stockQuantity }))),
 } satisfies Fields<ItemDefinition>);
 
 export const itemDefinition: Codec<ItemDefinition> = checked(uncheckedItem, (item) =>
   firstProblem(validateItem(item)),
 );
 
-const itemsOf = (codec: Codec<ItemDefinition>): Codec<readonly ItemDefinition[]> =>
+const itemListCodec = (codec: Codec<ItemDefinition>): Codec<readonly ItemDefinition[]> =>
   list(codec, 0, requestLimits.itemsMax, "a number of items");
 
 /** This codec validates each item, but does not check the items against each other. */
-export const itemDefinitions = itemsOf(itemDefinition);
+export const itemDefinitions = itemListCodec(itemDefinition);
 
-const canBuy = 1;
-const canSell = 2;
-const sellFirst = 4;
+const canBuyFlag = 1;
+const canSellFlag = 2;
+const sellFirstFlag = 4;
 
-const sides: Codec<readonly Side[]> = {
-  flags: canBuy | canSell | sellFirst,
+const sidesCodec: Codec<readonly Side[]> = {
+  flags: canBuyFlag | canSellFlag | sellFirstFlag,
   flagsOf: (value) =>
-    (value.includes("buy") ? canBuy : 0) |
-    (value.includes("sell") ? canSell : 0) |
-    (value.length === 2 && value[0] === "sell" ? sellFirst : 0),
+    (value.includes("buy") ? canBuyFlag : 0) |
+    (value.includes("sell") ? canSellFlag : 0) |
+    (value.length === 2 && value[0] === "sell" ? sellFirstFlag : 0),
   write() {},
   read(_, flags = 0) {
-    const buy: readonly Side[] = flags & canBuy ? ["buy"] : [];
-    const sell: readonly Side[] = flags & canSell ? ["sell"] : [];
-    if ((flags & sellFirst) === 0) return [...buy, ...sell];
+    const buy: readonly Side[] = flags & canBuyFlag ? ["buy"] : [];
+    const sell: readonly Side[] = flags & canSellFlag ? ["sell"] : [];
+    if ((flags & sellFirstFlag) === 0) return [...buy, ...sell];
     if (buy.length + sell.length < 2)
       throw new DecodeError("the definition's sell-first flag requires both the buy and the sell side");
     return ["sell", "buy"];
   },
 };
 
-const withoutLocations = record("a definition", {
+const definitionWithoutLocations = record("a definition", {
   name: text("a market's name"),
   resource: text("a resource"),
   currency: text("a currency"),
-  sides,
+  sides: sidesCodec,
   decimals: optional(64, integer(0, decimalsMax, "a number of decimals")),
   restock: optional(8, record("a restock rule", { everyTicks: varint(), when: varint(), to: varint() })),
   maxQuantity: optional(16, varint()),
   maxPerOrder: optional(32, varint()),
   itemCount: optional(128, varint()),
-  items: itemsOf(uncheckedItem),
+  items: itemListCodec(uncheckedItem),
 } satisfies Fields<Omit<MarketDefinition, "locations" | "itemDefaults" | "hideSalesFigures">>);
 
 const locations = perLocation(record("a location", locationFields));
@@ -102,26 +102,26 @@ const locations = perLocation(record("a location", locationFields));
  * Encodes a definition with its optional locations. No flag bit is free for them, so they come first, after a 0 byte.
  * That is unambiguous: a definition's flags are never 0, because every market allows buying or selling.
  */
-const withLocations: Codec<MarketDefinition> = {
+const definitionWithLocations: Codec<MarketDefinition> = {
   write(writer, definition) {
     if (definition.locations !== undefined) {
       writer.u8(0);
       locations.write(writer, definition.locations);
     }
-    withoutLocations.write(writer, definition);
+    definitionWithoutLocations.write(writer, definition);
   },
   read: (reader) => ({
     ...(reader.skipIf(0) && { locations: locations.read(reader) }),
-    ...withoutLocations.read(reader),
+    ...definitionWithoutLocations.read(reader),
   }),
 };
 
-export const saleUnits = integer(1, requestLimits.quantityMax, "the units per buyer");
+export const saleUnitsPerBuyerCodec = integer(1, requestLimits.quantityMax, "the units per buyer");
 
 export const itemDefaultsFields = {
   requiresShipping: flag(1),
   coversBundles: optional(2, constant(true)),
-  saleUnitsPerBuyer: optional(4, saleUnits),
+  saleUnitsPerBuyer: optional(4, saleUnitsPerBuyerCodec),
 } satisfies Fields<ItemDefaults>;
 
 /**
@@ -129,7 +129,7 @@ export const itemDefaultsFields = {
  * because one zero byte starts a list of locations, whose length is never 0.
  */
 export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinition>(
-  extendedRecord(withLocations, 2, {
+  extendedRecord(definitionWithLocations, 2, {
     itemDefaults: optional(1, record("the defaults for new items", itemDefaultsFields)),
     hideSalesFigures: optional(2, constant(true)),
   }),

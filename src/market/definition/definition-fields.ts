@@ -10,7 +10,7 @@ import type { DefinitionProblem } from "./definition-validation.ts";
  * Reads the fields of one JSON object of a market file. It records a problem for each unknown field and for each value
  * of a wrong type, and returns an empty value instead.
  */
-export class Fields {
+export class FieldReader {
   readonly #values: Readonly<Record<string, unknown>> = {};
   readonly #path: string;
   readonly #problems: DefinitionProblem[];
@@ -26,11 +26,11 @@ export class Fields {
     for (const name of Object.keys(value)) {
       if (known.includes(name)) continue;
       const list = known.join(", ");
-      this.add(name, `is not a known field; leave it out or correct its spelling (known: ${list})`);
+      this.addProblem(name, `is not a known field; leave it out or correct its spelling (known: ${list})`);
     }
   }
 
-  add(name: string, problem: string): void {
+  addProblem(name: string, problem: string): void {
     this.#problems.push({ path: this.#pathOf(name), problem });
   }
 
@@ -39,15 +39,15 @@ export class Fields {
   }
 
   /** Returns a reader for an object that is nested in this one. */
-  child(name: string, value: unknown, known: readonly string[]): Fields {
-    return new Fields(value, this.#pathOf(name), known, this.#problems);
+  child(name: string, value: unknown, known: readonly string[]): FieldReader {
+    return new FieldReader(value, this.#pathOf(name), known, this.#problems);
   }
 
   /** Returns a reader for each element of an optional list of at most `most` objects. */
-  objects(name: string, known: readonly string[], most: number): readonly Fields[] {
+  objects(name: string, known: readonly string[], most: number): readonly FieldReader[] {
     const values = this.has(name) ? this.list(name, "objects") : [];
     if (values.length <= most) return values.map((value, i) => this.child(`${name}[${i}]`, value, known));
-    this.add(name, `has ${values.length} entries, but at most ${most} are allowed; leave some out`);
+    this.addProblem(name, `has ${values.length} entries, but at most ${most} are allowed; leave some out`);
     return [];
   }
 
@@ -59,7 +59,7 @@ export class Fields {
 
   checkedText(name: string, text: string): string {
     const problem = textProblem(text) ?? newTextProblem(text);
-    if (problem !== undefined) this.add(name, problem);
+    if (problem !== undefined) this.addProblem(name, problem);
     return text;
   }
 
@@ -74,13 +74,13 @@ export class Fields {
   text(name: string): string {
     const value = this.#values[name];
     if (typeof value === "string") return cleanText(value);
-    this.add(name, value === undefined ? "is missing; give a text" : "must be a text");
+    this.addProblem(name, value === undefined ? "is missing; give a text" : "must be a text");
     return "";
   }
 
   flag(name: string, byDefault = false): boolean {
     const value = this.#values[name] ?? byDefault;
-    if (typeof value !== "boolean") this.add(name, "must be true or false");
+    if (typeof value !== "boolean") this.addProblem(name, "must be true or false");
     return value === true;
   }
 
@@ -90,7 +90,7 @@ export class Fields {
     const meant = numberInText(value);
     const advice = Number.isSafeInteger(meant) ? `; write ${meant} without quotes` : "";
     const problem = `${value === undefined ? "is missing; it " : ""}must be a non-negative integer`;
-    this.add(name, problem + advice);
+    this.addProblem(name, problem + advice);
     return 0;
   }
 
@@ -98,7 +98,7 @@ export class Fields {
   list(name: string, expected: string): readonly unknown[] {
     const value = this.#values[name];
     if (Array.isArray(value)) return value;
-    this.add(name, `must be a list of ${expected}`);
+    this.addProblem(name, `must be a list of ${expected}`);
     return [];
   }
 }
@@ -108,7 +108,7 @@ export function cleanText(text: string): string {
   return cleanName(text).normalize("NFC");
 }
 
-export const saleTerms = [
+export const termsOfSaleFields = [
   "retired",
   "maxPerOrder",
   "maxPerCustomer",
@@ -118,7 +118,7 @@ export const saleTerms = [
   "coversBundles",
 ];
 
-export function readTerms(fields: Fields, defaults: ItemTerms = {}): ItemTerms {
+export function readTerms(fields: FieldReader, defaults: ItemTerms = {}): ItemTerms {
   const terms: Mutable<ItemTerms> = {};
   for (const name of ["retired", "hidden", "requiresShipping", "coversBundles"] as const) {
     if (fields.flag(name, defaults[name])) terms[name] = true;
@@ -127,13 +127,13 @@ export function readTerms(fields: Fields, defaults: ItemTerms = {}): ItemTerms {
     if (!fields.has(name)) continue;
     const units = fields.number(name);
     if (units >= 1 && units <= requestLimits.stockMax) terms[name] = units;
-    else fields.add(name, `must be from 1 to ${requestLimits.stockMax}`);
+    else fields.addProblem(name, `must be from 1 to ${requestLimits.stockMax}`);
   }
   for (const name of ["availableFrom", "availableUntil"] as const) {
     if (!fields.has(name)) continue;
     const value = fields.get(name);
     const time = typeof value === "string" ? parseIsoTime(value) : undefined;
-    if (time === undefined) fields.add(name, isoTimeAdvice);
+    if (time === undefined) fields.addProblem(name, isoTimeAdvice);
     else terms[name] = time;
   }
   if (fields.has("unit")) terms.unit = fields.newText("unit");

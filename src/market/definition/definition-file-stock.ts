@@ -5,8 +5,8 @@ import { defaultLocation } from "../items/item-stock.ts";
 import type { ItemTerms } from "../items/item-terms.ts";
 import { foldName } from "../values/names.ts";
 import { requestLimits } from "../values/request-limits.ts";
-import { definedStocks, type ItemDefinition, type LocationDefinition } from "./definition.ts";
-import { cleanText, type Fields, readTerms, saleTerms } from "./definition-fields.ts";
+import { type ItemDefinition, type LocationDefinition, toStockFields } from "./definition.ts";
+import { cleanText, type FieldReader, readTerms, termsOfSaleFields } from "./definition-fields.ts";
 
 const { locationsMax, usesPerItem, optionsPerItem, variantsPerProduct, quantityMax, stockMax, itemsMax } =
   requestLimits;
@@ -20,90 +20,94 @@ type StockPart = Pick<ItemDefinition, "quantity" | "stocks" | "hasNoStock" | "pr
  */
 export class StockReader {
   readonly locations: readonly LocationDefinition[];
-  readonly #market: Fields;
+  readonly #marketFields: FieldReader;
   /** The products seen so far, keyed by case-folded name. */
   readonly #products = new Map<
     string,
-    { readonly terms: ItemTerms; readonly fields?: Fields; variants: number }
+    { readonly terms: ItemTerms; readonly fields?: FieldReader; variants: number }
   >();
   /** Whether each item read so far is a bundle, keyed by case-folded name. */
-  readonly #items = new Map<string, boolean>();
+  readonly #isBundleByName = new Map<string, boolean>();
   /**
-   * The names of the items read so far that are not bundles. They are moved into `#items` only when a bundle is read,
+   * The names of the items read so far that are not bundles. They are moved into `#isBundleByName` only when a bundle is read,
    * which most files never have.
    */
   readonly #plainItems: string[] = [];
 
-  constructor(market: Fields) {
-    this.#market = market;
+  constructor(market: FieldReader) {
+    this.#marketFields = market;
     this.locations = market.objects("locations", ["name", "sells"], locationsMax - 1).map((fields) => {
       const sells = fields.flag("sells", true);
       return { name: fields.newText("name"), sells };
     });
-    for (const fields of market.objects("products", ["name", ...saleTerms], itemsMax)) {
+    for (const fields of market.objects("products", ["name", ...termsOfSaleFields], itemsMax)) {
       const name = foldName(fields.newText("name"));
       if (this.#products.has(name))
-        fields.add("name", "repeats the name of an earlier product; list each product once");
+        fields.addProblem("name", "repeats the name of an earlier product; list each product once");
       this.#products.set(name, { terms: readTerms(fields), fields, variants: 0 });
     }
   }
 
-  read(item: Fields, name: string): StockPart {
-    const product = this.#product(item);
+  read(item: FieldReader, name: string): StockPart {
+    const product = this.#readProduct(item);
     if (!item.has("uses")) {
       this.#plainItems.push(name);
-      return product === undefined ? this.#stocks(item) : { ...this.#stocks(item), product };
+      return product === undefined ? this.#readStocks(item) : { ...this.#readStocks(item), product };
     }
-    for (const plain of this.#plainItems.splice(0)) this.#items.set(foldName(plain), false);
-    const uses = this.#uses(item);
-    this.#items.set(foldName(name), uses.length > 0);
+    for (const plain of this.#plainItems.splice(0)) this.#isBundleByName.set(foldName(plain), false);
+    const uses = this.#readComponents(item);
+    this.#isBundleByName.set(foldName(name), uses.length > 0);
     const hasNoStock = uses.length > 0 && !item.has("quantity") && !item.has("locations");
     return {
-      ...(hasNoStock ? { quantity: 0, hasNoStock } : this.#stocks(item)),
+      ...(hasNoStock ? { quantity: 0, hasNoStock } : this.#readStocks(item)),
       ...(product && { product }),
       ...(uses.length > 0 && { uses }),
     };
   }
 
   /** Reports the products that no item belongs to. Call this after the last item. */
-  end(): void {
+  reportUnusedProducts(): void {
     for (const { fields, variants } of this.#products.values())
       if (variants === 0)
-        fields?.add(
+        fields?.addProblem(
           "name",
           "is not the product of any item; correct the name, or set product on its variants",
         );
   }
 
-  #stocks(item: Fields): Pick<ItemDefinition, "quantity" | "stocks"> {
+  #readStocks(item: FieldReader): Pick<ItemDefinition, "quantity" | "stocks"> {
     if (!item.has("locations")) return { quantity: item.number("quantity") };
-    if (item.has("quantity")) item.add("quantity", "is given together with locations; give only one of them");
+    if (item.has("quantity"))
+      item.addProblem("quantity", "is given together with locations; give only one of them");
     const known = [defaultLocation, ...this.locations.map((location) => foldName(location.name))];
     const stocks = item.objects("locations", ["name", "quantity"], locationsMax).map((fields) => {
       const name = fields.text("name");
       if (!known.includes(foldName(name)))
-        fields.add("name", "is not a location of the market; add it to the file's locations");
+        fields.addProblem("name", "is not a location of the market; add it to the file's locations");
       return { name, quantity: fields.number("quantity") };
     });
-    const most = this.#market.get("maxQuantity");
+    const most = this.#marketFields.get("maxQuantity");
     if (
       stocks.reduce((sum, { quantity }) => sum + quantity, 0) > (typeof most === "number" ? most : stockMax)
     )
-      item.add("locations", "add up to more than the maximum stock of one item; lower the quantities");
-    return definedStocks(stocks);
+      item.addProblem("locations", "add up to more than the maximum stock of one item; lower the quantities");
+    return toStockFields(stocks);
   }
 
-  #product(item: Fields): ProductRequest | undefined {
+  #readProduct(item: FieldReader): ProductRequest | undefined {
     if (!item.has("product")) {
       if (item.has("options"))
-        item.add("options", "are allowed only for a variant of a product; add the field product");
+        item.addProblem("options", "are allowed only for a variant of a product; add the field product");
       return undefined;
     }
     const name = item.newText("product");
     const product = this.#products.get(foldName(name)) ?? { terms: {}, variants: 0 };
     this.#products.set(foldName(name), product);
     if (++product.variants === variantsPerProduct + 1)
-      item.add("product", `has more than ${variantsPerProduct} variants; split it into several products`);
+      item.addProblem(
+        "product",
+        `has more than ${variantsPerProduct} variants; split it into several products`,
+      );
     const bringsTerms = product.variants === 1 && Object.keys(product.terms).length > 0;
     return {
       name,
@@ -112,29 +116,35 @@ export class StockReader {
     };
   }
 
-  #uses(item: Fields): UsesRequest {
+  #readComponents(item: FieldReader): UsesRequest {
     const names: string[] = [];
     const uses = item.objects("uses", ["name", "units"], usesPerItem).map((fields) => {
       const name = fields.text("name");
       const units = fields.has("units") ? fields.number("units") : 1;
-      const usesOthers = this.#items.get(foldName(name));
+      const usesOthers = this.#isBundleByName.get(foldName(name));
       if (usesOthers === undefined)
-        fields.add("name", "does not name an earlier item; list each item before the items that use it");
+        fields.addProblem(
+          "name",
+          "does not name an earlier item; list each item before the items that use it",
+        );
       if (usesOthers)
-        fields.add("name", "is a bundle itself, and bundles cannot be nested; list its components instead");
-      if (units < 1 || units > quantityMax) fields.add("units", `must be from 1 to ${quantityMax}`);
+        fields.addProblem(
+          "name",
+          "is a bundle itself, and bundles cannot be nested; list its components instead",
+        );
+      if (units < 1 || units > quantityMax) fields.addProblem("units", `must be from 1 to ${quantityMax}`);
       names.push(name);
       return { item: { kind: "name", name }, units } as const;
     });
-    if (hasRepeatedName(names)) item.add("uses", "lists an item twice; merge the two entries");
+    if (hasRepeatedName(names)) item.addProblem("uses", "lists an item twice; merge the two entries");
     return uses;
   }
 }
 
-function readOptions(item: Fields): Required<ProductRequest>["options"] {
+function readOptions(item: FieldReader): Required<ProductRequest>["options"] {
   const names = Object.keys(item.get("options") ?? {});
   if (names.length > optionsPerItem || hasRepeatedName(names.map(cleanText))) {
-    item.add(
+    item.addProblem(
       "options",
       `must be an object of at most ${optionsPerItem} different names, such as {"size": "42"}`,
     );

@@ -6,10 +6,10 @@
 import { equalHash, type Hash128 } from "../../lib/hash128.ts";
 import type { Mutable } from "../tables/rows.ts";
 import { requestLimits } from "../values/request-limits.ts";
-import { type Money, marketDecimals, moneyIn, toMinor } from "./currency.ts";
+import { type CurrencySettings, currencySettingsFor, marketDecimals, toMinor } from "./currency.ts";
 import type { ItemDefaults, ItemDefinition, MarketDefinition, RestockRule, Side } from "./definition.ts";
 import { definitionHash } from "./definition-codec.ts";
-import { cleanText, Fields, numberInText, readTerms, saleTerms } from "./definition-fields.ts";
+import { cleanText, FieldReader, numberInText, readTerms, termsOfSaleFields } from "./definition-fields.ts";
 import { StockReader, stockFields } from "./definition-file-stock.ts";
 import type { DefinitionProblem } from "./definition-validation.ts";
 import {
@@ -26,7 +26,7 @@ export type ParsedDefinition =
 /** Parses and validates the definition of a new market. `value` is the market file, parsed as JSON. */
 export function parseDefinition(value: unknown): ParsedDefinition {
   const problems: DefinitionProblem[] = [];
-  const definition = readMarket(value, moneyIn, problems);
+  const definition = readMarket(value, currencySettingsFor, problems);
   // Validate only if reading found no problems. Otherwise the placeholders for values of a wrong type would be reported
   // again.
   if (problems.length === 0)
@@ -42,7 +42,10 @@ export function parseDefinition(value: unknown): ParsedDefinition {
 export function isDefinitionOf(market: MarketDefinition, value: unknown, hash?: Hash128): boolean {
   const problems: DefinitionProblem[] = [];
   const { decimals } = market;
-  const money = (currency: string): Money => ({ currency, ...(decimals !== undefined && { decimals }) });
+  const money = (currency: string): CurrencySettings => ({
+    currency,
+    ...(decimals !== undefined && { decimals }),
+  });
   const definition = readMarket(value, money, problems);
   return (
     problems.length === 0 &&
@@ -77,10 +80,10 @@ const marketFields = [
 
 function readMarket(
   value: unknown,
-  moneyOf: (currency: string) => Money,
+  moneyOf: (currency: string) => CurrencySettings,
   problems: DefinitionProblem[],
 ): MarketDefinition {
-  const fields = new Fields(value, "", marketFields, problems);
+  const fields = new FieldReader(value, "", marketFields, problems);
   const money = moneyOf(fields.has("currency") ? fields.text("currency") : "USD");
   const stock = new StockReader(fields);
   const itemDefaults = fields.has("itemDefaults") ? readDefaults(fields) : undefined;
@@ -93,7 +96,7 @@ function readMarket(
     ...(itemDefaults && { itemDefaults }),
     ...(fields.flag("hideSalesFigures") && { hideSalesFigures: true }),
   };
-  stock.end();
+  stock.reportUnusedProducts();
   if (stock.locations.length > 0) definition.locations = stock.locations;
   if (fields.has("restock")) definition.restock = readRestock(fields.get("restock"), problems);
   for (const name of ["maxQuantity", "maxPerOrder"] as const)
@@ -101,7 +104,7 @@ function readMarket(
   return definition;
 }
 
-function readDefaults(market: Fields): ItemDefaults {
+function readDefaults(market: FieldReader): ItemDefaults {
   const known = ["requiresShipping", "coversBundles", "saleUnitsPerBuyer"];
   const fields = market.child("itemDefaults", market.get("itemDefaults"), known);
   return {
@@ -111,39 +114,44 @@ function readDefaults(market: Fields): ItemDefaults {
   };
 }
 
-function readSides(fields: Fields): readonly Side[] {
+function readSides(fields: FieldReader): readonly Side[] {
   if (!fields.has("sides")) return ["buy"];
   return fields.list("sides", '"buy" and "sell"').flatMap((side, i): Side[] => {
     if (side === "buy" || side === "sell") return [side];
-    fields.add(`sides[${i}]`, 'must be "buy" or "sell"');
+    fields.addProblem(`sides[${i}]`, 'must be "buy" or "sell"');
     return [];
   });
 }
 
 function readItems(
-  fields: Fields,
-  read: (item: Fields) => ItemDefinition,
+  fields: FieldReader,
+  read: (item: FieldReader) => ItemDefinition,
   problems: DefinitionProblem[],
 ): readonly ItemDefinition[] {
   const values = fields.list("items", "items");
   if (values.length > requestLimits.itemsMax) {
-    fields.add("items", tooManyItems(values.length));
+    fields.addProblem("items", tooManyItems(values.length));
     return [];
   }
   const items: ItemDefinition[] = [];
   for (const [i, item] of values.entries()) {
     if (problems.length >= problemsMax) break;
-    items.push(read(new Fields(item, `items[${i}]`, itemFields, problems)));
+    items.push(read(new FieldReader(item, `items[${i}]`, itemFields, problems)));
   }
   return items;
 }
 
 const itemFields = [
   ...["name", "title", "topic", "sku", "price", "priceMinor", "quantity"],
-  ...[...saleTerms, "unit", "requiresShipping", ...stockFields],
+  ...[...termsOfSaleFields, "unit", "requiresShipping", ...stockFields],
 ];
 
-function readItem(fields: Fields, money: Money, stock: StockReader, defaults?: ItemDefaults): ItemDefinition {
+function readItem(
+  fields: FieldReader,
+  money: CurrencySettings,
+  stock: StockReader,
+  defaults?: ItemDefaults,
+): ItemDefinition {
   const name = fields.text("name");
   const item: Mutable<ItemDefinition> = {
     name,
@@ -157,36 +165,36 @@ function readItem(fields: Fields, money: Money, stock: StockReader, defaults?: I
 }
 
 /** Reads an item's SKU without trimming it, because spaces in a code may be significant. */
-function readSku(fields: Fields): string {
+function readSku(fields: FieldReader): string {
   const value = fields.get("sku");
   if (typeof value === "string") return value.normalize("NFC");
-  fields.add(
+  fields.addProblem(
     "sku",
     `must be a text${typeof value === "number" ? ": write it in quotes, with all its zeros" : ""}`,
   );
   return "";
 }
 
-function readPrice(fields: Fields, money: Money): number {
+function readPrice(fields: FieldReader, money: CurrencySettings): number {
   const price = fields.get("price");
   if (price === undefined && fields.has("priceMinor")) return fields.number("priceMinor");
   const { currency } = money;
   const decimals = marketDecimals(money);
   const minor = typeof price === "number" ? toMinor(price, currency, decimals) : undefined;
   const expected = `must be an amount of ${currency}, such as ${decimals === 0 ? 1799 : 17.99}`;
-  if (price === undefined) fields.add("price", `is missing; it ${expected}`);
+  if (price === undefined) fields.addProblem("price", `is missing; it ${expected}`);
   else if (fields.has("priceMinor"))
-    fields.add("price", "is given together with priceMinor; give only one of them");
+    fields.addProblem("price", "is given together with priceMinor; give only one of them");
   else if (minor === undefined) {
     const meant = numberInText(price);
     const isAmount = meant !== undefined && toMinor(meant, currency, decimals) !== undefined;
-    fields.add("price", isAmount ? `is a text; write ${meant} without quotes` : expected);
+    fields.addProblem("price", isAmount ? `is a text; write ${meant} without quotes` : expected);
   } else if (minor > requestLimits.priceMinorMax)
-    fields.add("price", `must be at most ${requestLimits.priceMinorMax} minor units`);
+    fields.addProblem("price", `must be at most ${requestLimits.priceMinorMax} minor units`);
   return minor ?? 0;
 }
 
 function readRestock(value: unknown, problems: DefinitionProblem[]): RestockRule {
-  const fields = new Fields(value, "restock", ["every", "when", "to"], problems);
+  const fields = new FieldReader(value, "restock", ["every", "when", "to"], problems);
   return { everyTicks: fields.number("every"), when: fields.number("when"), to: fields.number("to") };
 }

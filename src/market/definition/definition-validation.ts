@@ -49,10 +49,16 @@ const reservedResources: ReadonlySet<string> = new Set([
  * Resource names that collide with API routes added in later releases. A new market cannot use them. In an older market
  * that does, the path still serves the items.
  */
-const laterResources: ReadonlySet<string> = new Set(["changes", "holds", "webhooks", "customers", "docs"]);
+const resourcesReservedLater: ReadonlySet<string> = new Set([
+  "changes",
+  "holds",
+  "webhooks",
+  "customers",
+  "docs",
+]);
 
-const reserved = "is reserved by the API; choose another name";
-const resourceCharacters = 32;
+const reservedNameProblem = "is reserved by the API; choose another name";
+const resourceCharactersMax = 32;
 const restockTicksMax = 30 * 24 * 60 * 60;
 /**
  * Maximum number of initial items of a market with a restock rule. A restock may change every item in one command. With
@@ -66,7 +72,7 @@ export const restockedItemsMax = 100_000;
  */
 const stockCharactersMax = 600_000;
 
-function stockCharacters(items: readonly ItemDefinition[]): number {
+function countStockCharacters(items: readonly ItemDefinition[]): number {
   const texts = items.flatMap(({ stocks = [], uses = [], product }) => [
     ...stocks.map(({ location }) => location),
     ...uses.map(({ item }) => referenceText(item)),
@@ -76,14 +82,14 @@ function stockCharacters(items: readonly ItemDefinition[]): number {
 }
 
 /** Collects the problems found. */
-class Problems {
+class ProblemList {
   readonly found: DefinitionProblem[] = [];
 
   add(path: string, problem: string | undefined): void {
     if (problem !== undefined) this.found.push({ path, problem });
   }
 
-  range(path: string, value: number, low: number, high: number): void {
+  checkRange(path: string, value: number, low: number, high: number): void {
     if (!Number.isSafeInteger(value) || value < low || value > high) {
       this.add(path, `must be an integer from ${low} to ${high}`);
     }
@@ -91,9 +97,9 @@ class Problems {
 }
 
 function resourceProblem(resource: string): string | undefined {
-  if (reservedResources.has(resource)) return reserved;
-  if (!/^[a-z]+$/.test(resource) || resource.length > resourceCharacters) {
-    return `must be a word of 1 to ${resourceCharacters} letters a to z`;
+  if (reservedResources.has(resource)) return reservedNameProblem;
+  if (!/^[a-z]+$/.test(resource) || resource.length > resourceCharactersMax) {
+    return `must be a word of 1 to ${resourceCharactersMax} letters a to z`;
   }
   return undefined;
 }
@@ -103,14 +109,14 @@ function withAdvice(problem: string | undefined): string | undefined {
   return problem && `${problem}; it must be a text of 1 to ${requestLimits.nameCodePoints} characters`;
 }
 
-function checkItem(problems: Problems, path: string, item: ItemDefinition): void {
+function checkItem(problems: ProblemList, path: string, item: ItemDefinition): void {
   const { name, title, topic } = item;
   problems.add(`${path}.name`, withAdvice(textProblem(name)) ?? nameProblem(name));
   if (title !== undefined) problems.add(`${path}.title`, withAdvice(textProblem(title)));
   if (topic !== undefined) problems.add(`${path}.topic`, withAdvice(textProblem(topic)));
   if (item.sku !== undefined) problems.add(`${path}.sku`, skuProblem(item.sku));
-  problems.range(`${path}.priceMinor`, item.priceMinor, 0, requestLimits.priceMinorMax);
-  problems.range(`${path}.quantity`, item.quantity, 0, requestLimits.stockMax);
+  problems.checkRange(`${path}.priceMinor`, item.priceMinor, 0, requestLimits.priceMinorMax);
+  problems.checkRange(`${path}.quantity`, item.quantity, 0, requestLimits.stockMax);
   if (item.hasNoStock && (!item.uses?.length || item.quantity > 0 || item.stocks !== undefined))
     problems.add(
       `${path}.uses`,
@@ -121,7 +127,7 @@ function checkItem(problems: Problems, path: string, item: ItemDefinition): void
     problems.add(`${path}.locations`, "lists a location twice; merge the two entries");
 }
 
-function checkItems(problems: Problems, definition: MarketDefinition): void {
+function checkItems(problems: ProblemList, definition: MarketDefinition): void {
   if (definition.items.length > requestLimits.itemsMax) {
     problems.add("items", tooManyItems(definition.items.length));
     return;
@@ -150,29 +156,29 @@ function checkItems(problems: Problems, definition: MarketDefinition): void {
   }
 }
 
-function checkLimits(problems: Problems, definition: MarketDefinition): void {
+function checkLimits(problems: ProblemList, definition: MarketDefinition): void {
   const { restock, maxQuantity, maxPerOrder, itemCount, items } = definition;
   if (itemCount !== undefined)
-    problems.range("itemCount", itemCount, items.length + 1, requestLimits.itemsMax);
-  if (maxQuantity !== undefined) problems.range("maxQuantity", maxQuantity, 1, requestLimits.stockMax);
+    problems.checkRange("itemCount", itemCount, items.length + 1, requestLimits.itemsMax);
+  if (maxQuantity !== undefined) problems.checkRange("maxQuantity", maxQuantity, 1, requestLimits.stockMax);
   if (maxPerOrder !== undefined) {
     const most = requestLimits.quantityMax * requestLimits.linesPerOrder;
-    problems.range("maxPerOrder", maxPerOrder, 1, most);
+    problems.checkRange("maxPerOrder", maxPerOrder, 1, most);
   }
   const units = definition.itemDefaults?.saleUnitsPerBuyer;
   if (units !== undefined)
-    problems.range("itemDefaults.saleUnitsPerBuyer", units, 1, requestLimits.quantityMax);
+    problems.checkRange("itemDefaults.saleUnitsPerBuyer", units, 1, requestLimits.quantityMax);
   if (restock === undefined) return;
-  problems.range("restock.every", restock.everyTicks, 1, restockTicksMax);
-  problems.range("restock.to", restock.to, 1, maxQuantity ?? requestLimits.stockMax);
-  problems.range("restock.when", restock.when, 0, requestLimits.stockMax);
+  problems.checkRange("restock.every", restock.everyTicks, 1, restockTicksMax);
+  problems.checkRange("restock.to", restock.to, 1, maxQuantity ?? requestLimits.stockMax);
+  problems.checkRange("restock.when", restock.when, 0, requestLimits.stockMax);
   if (restock.when >= restock.to)
     problems.add("restock.when", "must be less than restock.to, or nothing is ever restocked");
 }
 
 /** Returns all problems of a market's definition, or an empty list if it is valid. */
 export function validateDefinition(definition: MarketDefinition): readonly DefinitionProblem[] {
-  const problems = new Problems();
+  const problems = new ProblemList();
   problems.add("name", withAdvice(textProblem(definition.name)));
   problems.add("resource", resourceProblem(definition.resource));
   if (!/^[A-Z]{3}$/.test(definition.currency))
@@ -193,8 +199,8 @@ export function validateDefinition(definition: MarketDefinition): readonly Defin
 /** Returns the additional problems that make a definition invalid for a new market, but not for an existing one. */
 export function validateNewDefinition(definition: MarketDefinition): readonly DefinitionProblem[] {
   const { name, resource, currency, items, restock } = definition;
-  const problems = new Problems();
-  if (laterResources.has(resource)) problems.add("resource", reserved);
+  const problems = new ProblemList();
+  if (resourcesReservedLater.has(resource)) problems.add("resource", reservedNameProblem);
   if (restock !== undefined && items.length > restockedItemsMax)
     problems.add(
       "restock",
@@ -204,7 +210,7 @@ export function validateNewDefinition(definition: MarketDefinition): readonly De
     problems.add("currency", "is not a current ISO 4217 code, such as USD, EUR or JPY");
   problems.add("name", newTextProblem(name));
   for (let first = 0; first < items.length; first += itemsPerBootstrapCommand)
-    if (stockCharacters(items.slice(first, first + itemsPerBootstrapCommand)) > stockCharactersMax)
+    if (countStockCharacters(items.slice(first, first + itemsPerBootstrapCommand)) > stockCharactersMax)
       problems.add(
         `items[${first}]`,
         `and the next ${itemsPerBootstrapCommand - 1} items have too many locations, uses and options for a market file; leave them out, and add them with \`bazaar import\``,
@@ -220,7 +226,7 @@ export function validateNewDefinition(definition: MarketDefinition): readonly De
 
 /** All problems of a single item; empty if it is valid. */
 export function validateItem(item: ItemDefinition): readonly DefinitionProblem[] {
-  const problems = new Problems();
+  const problems = new ProblemList();
   checkItem(problems, "item", item);
   return problems.found;
 }

@@ -9,7 +9,7 @@ import type { MarketDefinition } from "./definition.ts";
 import { isDefinitionOf, parseDefinition } from "./definition-file.ts";
 import { validateDefinition } from "./definition-validation.ts";
 
-const file = {
+const validFile = {
   name: "garden",
   resource: "plants",
   items: [
@@ -19,7 +19,7 @@ const file = {
 };
 
 test("parsing a market file fills in defaults, and converts decimal prices to minor units", () => {
-  const parsed = parseDefinition({ ...file, restock: { every: 10, when: 0, to: 5 }, maxPerOrder: 3 });
+  const parsed = parseDefinition({ ...validFile, restock: { every: 10, when: 0, to: 5 }, maxPerOrder: 3 });
   assert.deepEqual(parsed, {
     ok: true,
     definition: {
@@ -39,14 +39,14 @@ test("parsing a market file fills in defaults, and converts decimal prices to mi
 
 test("an item's limits and sale dates in a market file are parsed, and each invalid one is reported", () => {
   const terms = { maxPerOrder: 4, maxPerCustomer: 2, availableFrom: "2027-03-01T10:00+01:00", unit: "box" };
-  const parsed = parseDefinition({ ...file, items: [{ ...file.items[0], ...terms }] });
+  const parsed = parseDefinition({ ...validFile, items: [{ ...validFile.items[0], ...terms }] });
   assert.ok(parsed.ok);
   assert.deepEqual(parsed.definition.items[0]?.terms, {
     ...terms,
     availableFrom: Date.UTC(2027, 2, 1, 9),
   });
   const wrong = { maxPerOrder: 0, maxPerCustomer: 2_000_000_000_000, availableUntil: "2027-03-01", unit: "" };
-  const refused = parseDefinition({ ...file, items: [{ ...file.items[0], ...wrong }] });
+  const refused = parseDefinition({ ...validFile, items: [{ ...validFile.items[0], ...wrong }] });
   assert.ok(!refused.ok);
   assert.deepEqual(
     refused.problems.map(({ path }) => path),
@@ -56,36 +56,36 @@ test("an item's limits and sale dates in a market file are parsed, and each inva
 
 test("a market file is rejected if its `resource` is the name of an API route, such as `orders`", () => {
   for (const resource of ["orders", "holds", "changes"]) {
-    const parsed = parseDefinition({ ...file, resource });
+    const parsed = parseDefinition({ ...validFile, resource });
     assert.ok(!parsed.ok && parsed.problems[0]?.path === "resource", resource);
   }
 });
 
 test("an item's SKU in a market file keeps its leading and repeated spaces", () => {
-  const parsed = parseDefinition({ ...file, items: [{ ...file.items[0], sku: " 0042  7" }] });
+  const parsed = parseDefinition({ ...validFile, items: [{ ...validFile.items[0], sku: " 0042  7" }] });
   assert.ok(parsed.ok);
   assert.equal(parsed.definition.items[0]?.sku, " 0042  7");
 });
 
 test("names and titles in a market file lose superfluous white space, and are normalised to NFC", () => {
   const items = [{ name: " A\u0308pfel  rot\n", title: "Rote\u00a0A\u0308pfel", priceMinor: 1, quantity: 1 }];
-  const parsed = parseDefinition({ ...file, items });
+  const parsed = parseDefinition({ ...validFile, items });
   assert.ok(parsed.ok);
   assert.deepEqual(parsed.definition.items, [
     { name: "Äpfel rot", title: "Rote Äpfel", priceMinor: 1, quantity: 1 },
   ]);
 });
 
-const rose = file.items[0];
-const aText = "it must be a text of 1 to 128 characters";
-const aCount = "must be a non-negative integer";
+const rose = validFile.items[0];
+const textAdvice = "it must be a text of 1 to 128 characters";
+const integerAdvice = "must be a non-negative integer";
 const marketFields =
   "name, resource, currency, sides, items, restock, maxQuantity, maxPerOrder, locations, products, itemDefaults, hideSalesFigures";
 const itemFields =
   "name, title, topic, sku, price, priceMinor, quantity, retired, maxPerOrder, maxPerCustomer, availableFrom, availableUntil, hidden, coversBundles, unit, requiresShipping, product, options, uses, locations";
 
 /** Invalid market files, each with the problems that parsing must report. */
-const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: string[]]>> = {
+const invalidFiles: Readonly<Record<string, readonly [value: unknown, ...problems: string[]]>> = {
   "a number instead of an object": [
     7,
     " must be an object",
@@ -94,49 +94,49 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     "items must be a list of items",
   ],
   "an unknown field": [
-    { ...file, itmes: [] },
+    { ...validFile, itmes: [] },
     `itmes is not a known field; leave it out or correct its spelling (known: ${marketFields})`,
   ],
   "an unknown field of an item": [
-    { ...file, items: [{ ...rose, prise: 1 }] },
+    { ...validFile, items: [{ ...rose, prise: 1 }] },
     `items[0].prise is not a known field; leave it out or correct its spelling (known: ${itemFields})`,
   ],
   "an unknown field of the restock rule": [
-    { ...file, restock: { every: 1, when: 0, to: 5, at: 1 } },
+    { ...validFile, restock: { every: 1, when: 0, to: 5, at: 1 } },
     "restock.at is not a known field; leave it out or correct its spelling (known: every, when, to)",
   ],
-  "a number as its name": [{ ...file, name: 7 }, "name must be a text"],
+  "a number as its name": [{ ...validFile, name: 7 }, "name must be a text"],
   "a string as a quantity": [
-    { ...file, items: [{ ...rose, quantity: "3" }] },
-    `items[0].quantity ${aCount}; write 3 without quotes`,
+    { ...validFile, items: [{ ...rose, quantity: "3" }] },
+    `items[0].quantity ${integerAdvice}; write 3 without quotes`,
   ],
   "an item that is not an object": [
-    { ...file, items: ["Rose"] },
+    { ...validFile, items: ["Rose"] },
     "items[0] must be an object",
     "items[0].name is missing; give a text",
     "items[0].price is missing; it must be an amount of USD, such as 17.99",
-    `items[0].quantity is missing; it ${aCount}`,
+    `items[0].quantity is missing; it ${integerAdvice}`,
   ],
-  "an empty name": [{ ...file, name: "" }, `name is empty; ${aText}`],
+  "an empty name": [{ ...validFile, name: "" }, `name is empty; ${textAdvice}`],
   "a name that is too long": [
-    { ...file, items: [{ ...rose, name: "x".repeat(129) }] },
-    `items[0].name is longer than 128 code points; ${aText}`,
+    { ...validFile, items: [{ ...rose, name: "x".repeat(129) }] },
+    `items[0].name is longer than 128 code points; ${textAdvice}`,
   ],
   "a control character": [
-    { ...file, items: [{ ...rose, title: "a\nb" }] },
-    `items[0].title has a control character; ${aText}`,
+    { ...validFile, items: [{ ...rose, title: "a\nb" }] },
+    `items[0].title has a control character; ${textAdvice}`,
   ],
   "half of a surrogate pair": [
-    { ...file, items: [{ ...rose, topic: "\ud800" }] },
-    `items[0].topic has half of a surrogate pair; ${aText}`,
+    { ...validFile, items: [{ ...rose, topic: "\ud800" }] },
+    `items[0].topic has half of a surrogate pair; ${textAdvice}`,
   ],
   "a name of only white space": [
-    { ...file, items: [{ ...rose, name: "\u00a0 " }] },
-    `items[0].name is empty; ${aText}`,
+    { ...validFile, items: [{ ...rose, name: "\u00a0 " }] },
+    `items[0].name is empty; ${textAdvice}`,
   ],
   "invisible characters": [
     {
-      ...file,
+      ...validFile,
       items: [
         { ...rose, name: "Ro\u200bse", title: "\ufeffRose" },
         { ...rose, name: ".." },
@@ -147,16 +147,16 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     "items[1].name cannot be used in a URL path; choose a name other than . or ..",
   ],
   "a name that differs in white space only": [
-    { ...file, items: [rose, { ...rose, name: " Rose" }] },
+    { ...validFile, items: [rose, { ...rose, name: " Rose" }] },
     "items[1].name repeats the name of items[0] (A–Z and a–z count as equal); rename one",
   ],
   "a name of digits": [
-    { ...file, items: [{ ...rose, name: "42" }] },
+    { ...validFile, items: [{ ...rose, name: "42" }] },
     "items[0].name is all digits, which would be read as an item's id; add a letter or another character",
   ],
   "invalid SKUs": [
     {
-      ...file,
+      ...validFile,
       items: [
         { ...rose, sku: "0".repeat(65) },
         { ...rose, name: "b", sku: "0\n" },
@@ -168,12 +168,12 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     "items[2].sku is empty",
   ],
   "a sku without quotes": [
-    { ...file, items: [{ ...rose, sku: 4006381333931 }] },
+    { ...validFile, items: [{ ...rose, sku: 4006381333931 }] },
     "items[0].sku must be a text: write it in quotes, with all its zeros",
   ],
   "a duplicate SKU": [
     {
-      ...file,
+      ...validFile,
       items: [
         { ...rose, sku: "0042" },
         { ...rose, name: "b", sku: "0042" },
@@ -182,11 +182,14 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     "items[1].sku repeats the sku of items[0]; give each item its own sku",
   ],
   "a duplicate name": [
-    { ...file, items: [rose, { ...rose, name: "ROSE" }] },
+    { ...validFile, items: [rose, { ...rose, name: "ROSE" }] },
     "items[1].name repeats the name of items[0] (A–Z and a–z count as equal); rename one",
   ],
   "prices that are strings": [
-    { ...file, items: ["4.50", "4,50", "€ 4,50", "1,234", "cheap"].map((price) => ({ ...rose, price })) },
+    {
+      ...validFile,
+      items: ["4.50", "4,50", "€ 4,50", "1,234", "cheap"].map((price) => ({ ...rose, price })),
+    },
     "items[0].price is a text; write 4.5 without quotes",
     "items[1].price is a text; write 4.5 without quotes",
     "items[2].price is a text; write 4.5 without quotes",
@@ -194,95 +197,101 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     "items[4].price must be an amount of USD, such as 17.99",
   ],
   "a price with decimals in a currency that has none": [
-    { ...file, currency: "JPY", items: [{ ...rose, price: 17.99 }] },
+    { ...validFile, currency: "JPY", items: [{ ...rose, price: 17.99 }] },
     "items[0].price must be an amount of JPY, such as 1799",
   ],
   "an unknown currency code": [
-    { ...file, currency: "EUE" },
+    { ...validFile, currency: "EUE" },
     "currency is not a current ISO 4217 code, such as USD, EUR or JPY",
   ],
   "a price with too many decimals": [
-    { ...file, items: [{ ...rose, price: 1.234 }] },
+    { ...validFile, items: [{ ...rose, price: 1.234 }] },
     "items[0].price must be an amount of USD, such as 17.99",
   ],
   "a negative price": [
-    { ...file, items: [{ ...rose, price: -1 }] },
+    { ...validFile, items: [{ ...rose, price: -1 }] },
     "items[0].price must be an amount of USD, such as 17.99",
   ],
   "too high a price": [
-    { ...file, items: [{ ...rose, price: 1e11 }] },
+    { ...validFile, items: [{ ...rose, price: 1e11 }] },
     "items[0].price must be at most 1000000000000 minor units",
   ],
   "too high a price in minor units": [
-    { ...file, items: [{ name: "Rose", priceMinor: 1e13, quantity: 1 }] },
+    { ...validFile, items: [{ name: "Rose", priceMinor: 1e13, quantity: 1 }] },
     "items[0].priceMinor must be an integer from 0 to 1000000000000",
   ],
   "both price and priceMinor": [
-    { ...file, items: [{ ...rose, priceMinor: 450 }] },
+    { ...validFile, items: [{ ...rose, priceMinor: 450 }] },
     "items[0].price is given together with priceMinor; give only one of them",
   ],
   "no price": [
-    { ...file, items: [{ name: "Rose", quantity: 1 }] },
+    { ...validFile, items: [{ name: "Rose", quantity: 1 }] },
     "items[0].price is missing; it must be an amount of USD, such as 17.99",
   ],
-  "sides that are not a list": [{ ...file, sides: "buy" }, 'sides must be a list of "buy" and "sell"'],
-  "an unknown side": [{ ...file, sides: ["buy", "rent"] }, 'sides[1] must be "buy" or "sell"'],
-  "a duplicate side": [{ ...file, sides: ["buy", "buy"] }, "sides names a side twice; name each side once"],
-  "no side": [{ ...file, sides: [] }, 'sides is empty; name "buy", "sell" or both'],
+  "sides that are not a list": [{ ...validFile, sides: "buy" }, 'sides must be a list of "buy" and "sell"'],
+  "an unknown side": [{ ...validFile, sides: ["buy", "rent"] }, 'sides[1] must be "buy" or "sell"'],
+  "a duplicate side": [
+    { ...validFile, sides: ["buy", "buy"] },
+    "sides names a side twice; name each side once",
+  ],
+  "no side": [{ ...validFile, sides: [] }, 'sides is empty; name "buy", "sell" or both'],
   "a resource name that the API reserves": [
-    { ...file, resource: "orders" },
+    { ...validFile, resource: "orders" },
     "resource is reserved by the API; choose another name",
   ],
   "a capital letter in its resource name": [
-    { ...file, resource: "Plants" },
+    { ...validFile, resource: "Plants" },
     "resource must be a word of 1 to 32 letters a to z",
   ],
   "a malformed currency code": [
-    { ...file, currency: "dollars" },
+    { ...validFile, currency: "dollars" },
     "currency must be three letters A to Z, such as USD",
   ],
-  "a maxPerOrder of 0": [{ ...file, maxPerOrder: 0 }, "maxPerOrder must be an integer from 1 to 100000000"],
+  "a maxPerOrder of 0": [
+    { ...validFile, maxPerOrder: 0 },
+    "maxPerOrder must be an integer from 1 to 100000000",
+  ],
   "a stock beyond maxQuantity": [
-    { ...file, maxQuantity: 9 },
+    { ...validFile, maxQuantity: 9 },
     "items[0].quantity is more than maxQuantity, 9; lower the quantity or raise maxQuantity",
   ],
   "a restock target equal to its threshold": [
-    { ...file, restock: { every: 1, when: 5, to: 5 } },
+    { ...validFile, restock: { every: 1, when: 5, to: 5 } },
     "restock.when must be less than restock.to, or nothing is ever restocked",
   ],
   "a restock interval of 0": [
-    { ...file, restock: { every: 0, when: 0, to: 5 } },
+    { ...validFile, restock: { every: 0, when: 0, to: 5 } },
     "restock.every must be an integer from 1 to 2592000",
   ],
   "a restock beyond maxQuantity": [
-    { ...file, maxQuantity: 10, restock: { every: 1, when: 0, to: 11 } },
+    { ...validFile, maxQuantity: 10, restock: { every: 1, when: 0, to: 11 } },
     "restock.to must be an integer from 1 to 10",
   ],
   "an empty restock rule": [
-    { ...file, restock: {} },
-    `restock.every is missing; it ${aCount}`,
-    `restock.when is missing; it ${aCount}`,
-    `restock.to is missing; it ${aCount}`,
+    { ...validFile, restock: {} },
+    `restock.every is missing; it ${integerAdvice}`,
+    `restock.when is missing; it ${integerAdvice}`,
+    `restock.to is missing; it ${integerAdvice}`,
   ],
   "too many items": [
-    { ...file, items: new Array(requestLimits.itemsMax + 1).fill(rose) },
+    { ...validFile, items: new Array(requestLimits.itemsMax + 1).fill(rose) },
     "items has 1000001 items, but a new market may have at most 1000000; leave some out",
   ],
   "a restock rule for too many items": [
     {
-      ...file,
+      ...validFile,
       restock: { every: 10, when: 0, to: 10 },
       items: Array.from({ length: 100_001 }, (_, i) => ({ ...rose, name: `rose ${i}.` })),
     },
     "restock is allowed only for markets with at most 100000 initial items, but this one has 100001; leave it out",
   ],
   "2,000 invalid items": [
-    { ...file, items: new Array(2_000).fill({ ...rose, quantity: "many" }) },
-    ...Array.from({ length: 1_000 }, (_, i) => `items[${i}].quantity ${aCount}`),
+    { ...validFile, items: new Array(2_000).fill({ ...rose, quantity: "many" }) },
+    ...Array.from({ length: 1_000 }, (_, i) => `items[${i}].quantity ${integerAdvice}`),
   ],
 };
 
-for (const [what, [value, ...expected]] of Object.entries(mistakes)) {
+for (const [what, [value, ...expected]] of Object.entries(invalidFiles)) {
   test(`a market file with ${what} is rejected with a message that says where and what is wrong`, () => {
     const parsed = parseDefinition(value);
     assert.ok(!parsed.ok);
@@ -315,7 +324,7 @@ test("a market file that is no longer valid for new markets still matches the ma
 });
 
 test("a new market uses its currency's ISO decimals, and an older market keeps the decimals that it was created with", () => {
-  const parsed = parseDefinition({ ...file, currency: "CLF", items: [{ ...rose, price: 1.2345 }] });
+  const parsed = parseDefinition({ ...validFile, currency: "CLF", items: [{ ...rose, price: 1.2345 }] });
   assert.ok(parsed.ok);
   assert.equal(parsed.definition.items[0]?.priceMinor, 12_345);
   assert.equal(marketDecimals(parsed.definition), 4);

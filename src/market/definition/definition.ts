@@ -38,7 +38,7 @@ export interface ItemDefinition {
 }
 
 /** Converts units per location to the stock fields of an item definition. */
-export function definedStocks(
+export function toStockFields(
   all: readonly { readonly name: string; readonly quantity: number }[],
 ): Pick<ItemDefinition, "quantity" | "stocks"> {
   const first = all.find(({ name }) => foldName(name) === defaultLocation);

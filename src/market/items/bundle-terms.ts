@@ -10,7 +10,7 @@ interface ItemWithTerms {
   readonly terms?: StoredTerms | undefined;
   readonly links?: ItemLinks | undefined;
 }
-type Use = NonNullable<ItemLinks["uses"]>[number];
+type Component = NonNullable<ItemLinks["uses"]>[number];
 
 /**
  * Whether the item's sale dates and limits apply to bundles that contain it. If the item or its product sets
@@ -20,7 +20,7 @@ export const coversBundles = ({ terms, links }: ItemWithTerms): boolean =>
   (terms?.coversBundles ?? links?.product?.terms?.coversBundles) === true;
 
 /** Combines an item's own terms of sale with those of its product. */
-const directTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
+const ownAndProductTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
   links?.product?.terms === undefined ? terms : stricterTerms(terms, links.product.terms);
 
 /**
@@ -28,7 +28,7 @@ const directTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
  * `hidden` are left out, because an item that is sold only in bundles often has them.
  */
 export function inheritableTerms(item: ItemWithTerms): ItemTerms | undefined {
-  const { maxPerOrder, maxPerCustomer, availableFrom, availableUntil } = directTerms(item);
+  const { maxPerOrder, maxPerCustomer, availableFrom, availableUntil } = ownAndProductTerms(item);
   if ((maxPerOrder ?? maxPerCustomer ?? availableFrom ?? availableUntil) === undefined) return undefined;
   const all = Object.entries({ maxPerOrder, maxPerCustomer, availableFrom, availableUntil });
   return Object.fromEntries(all.filter(([, value]) => value !== undefined));
@@ -38,18 +38,18 @@ export function inheritableTerms(item: ItemWithTerms): ItemTerms | undefined {
  * Returns the sale dates and limits that this component imposes on its bundles, if any. The limits are in units of the
  * component.
  */
-export const coveringTerms = (item: ItemWithTerms): ItemTerms | undefined =>
+export const termsImposedOnBundles = (item: ItemWithTerms): ItemTerms | undefined =>
   coversBundles(item) ? inheritableTerms(item) : undefined;
 
 /**
  * Returns all terms of sale of an item: its own, its product's and its components'. A component's limits are converted
- * to units of the bundle. `covering` returns a component's `coveringTerms`.
+ * to units of the bundle. `covering` returns a component's `termsImposedOnBundles`.
  */
 export function withInheritedTerms(
   item: ItemWithTerms,
-  covering: (use: Use) => ItemTerms | undefined,
+  covering: (use: Component) => ItemTerms | undefined,
 ): ItemTerms {
-  let terms = directTerms(item);
+  let terms = ownAndProductTerms(item);
   for (const use of item.links?.uses ?? []) {
     const inherited = covering(use);
     if (inherited === undefined) continue;
@@ -68,7 +68,7 @@ export function withInheritedTerms(
  * order of id.
  */
 export const effectiveTerms = (items: readonly ItemWithTerms[], item: ItemWithTerms): ItemTerms =>
-  withInheritedTerms(item, ({ id }) => coveringTerms(present(items[id - 1], "a used item")));
+  withInheritedTerms(item, ({ id }) => termsImposedOnBundles(present(items[id - 1], "a used item")));
 
 /** Whether the item is not retired, and `time` is within all sale dates that apply to it. */
 export function isOnSale(items: readonly ItemWithTerms[], item: ItemWithTerms, time: number): boolean {

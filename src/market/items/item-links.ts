@@ -13,7 +13,7 @@ const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
 export const hasRepeatedName = (names: readonly string[]): boolean =>
   new Set(names.map(foldName)).size < names.length;
 
-const options = checked(
+const variantOptions = checked(
   list(
     record("an option", { name: itemText("an option's name"), value: itemText("an option's value") }),
     0,
@@ -30,17 +30,17 @@ export const productName = itemText("a product");
 export const productRequest = record("a product", {
   name: productName,
   /** If absent, the item keeps its current options. */
-  options: optional(1, options),
+  options: optional(1, variantOptions),
   /** The product's terms of sale. They are used only if this item is its first variant. */
   terms: optional(2, itemTerms),
 });
 export type ProductRequest = Described<typeof productRequest>;
 
 /** How many units of a component one unit of the bundle takes. */
-export const usedUnits = integer(1, quantityMax, "a number of used units");
+export const unitsPerBundle = integer(1, quantityMax, "a number of used units");
 
 export const usesRequest = list(
-  record("a use", { item: itemReference(1, 2), units: usedUnits }),
+  record("a use", { item: itemReference(1, 2), units: unitsPerBundle }),
   0,
   usesPerItem,
   "a number of uses",
@@ -49,21 +49,24 @@ export type UsesRequest = Described<typeof usesRequest>;
 
 /**
  * An item's product and components. The field `own`, and each component's `name`, `hidden` and `terms`, are added only
- * when a row is read for the API (`shownRow` in item-stock.ts). Stored rows lack them, so editing a component changes
+ * when a row is read for the API (`withComponentStock` in item-stock.ts). Stored rows lack them, so editing a component changes
  * no bundle's row.
  */
 export const itemLinks = record("an item's links", {
   /** Each variant has a copy of its product's terms of sale, because catalogs and caches store only items. */
-  product: optional(1, record("a product", { name: productName, options, terms: optional(1, storedTerms) })),
+  product: optional(
+    1,
+    record("a product", { name: productName, options: variantOptions, terms: optional(1, storedTerms) }),
+  ),
   uses: optional(
     2,
     list(
       record("a use", {
         id: existingItemId,
-        units: usedUnits,
+        units: unitsPerBundle,
         name: optional(1, itemName),
         hidden: optional(2, constant(true)),
-        /** The terms that the component imposes on its bundles (`coveringTerms` in bundle-terms.ts). */
+        /** The terms that the component imposes on its bundles (`termsImposedOnBundles` in bundle-terms.ts). */
         terms: optional(4, itemTerms),
       }),
       1,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { goods, openShop } from "../../app/fixture.test-support.ts";
-import { type ItemOrder, ItemRanking, type ItemRankingQuery, rankOf } from "./item-ranking.ts";
+import { ItemRanking, type ItemRankingQuery, type ItemSortOrder, itemRankOf } from "./item-ranking.ts";
 
 const words = ["Ash", "ash tray", "Birch", "birch", "Cedar"];
 const items = fc.array(
@@ -14,7 +14,7 @@ const items = fc.array(
 );
 
 test("paging through a sorted item list returns each matching item once and in order, for any page size", () => {
-  const orders = fc.constantFrom<ItemOrder>("id", "name", "stock", "sales");
+  const orders = fc.constantFrom<ItemSortOrder>("id", "name", "stock", "sales");
   fc.assert(
     fc.property(
       items,
@@ -33,14 +33,14 @@ test("paging through a sorted item list returns each matching item once and in o
           found.push(...page);
           const last = page.at(-1);
           if (last === undefined || page.length < limit) break;
-          after = rankOf(sort, last);
+          after = itemRankOf(sort, last);
         }
         const listed = market.items.filter(
           ({ terms, quantity }) => !terms?.retired && quantity <= (most ?? 9),
         );
         assert.deepEqual(new Set(found), new Set(listed));
         assert.equal(found.length, listed.length);
-        const values = found.map((item) => rankOf(sort, item).value);
+        const values = found.map((item) => itemRankOf(sort, item).value);
         assert.ok(values.every((value, i) => i === 0 || (values[i - 1] as string) <= value));
       },
     ),

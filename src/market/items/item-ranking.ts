@@ -3,15 +3,15 @@
  * items, in short steps. Stocks can change between steps, so a page may mix values from different moments.
  */
 import type { ItemId } from "../../lib/units.ts";
-import { type ItemFilter, ItemSearch, isListedIn } from "./item-search.ts";
+import { type ItemFilter, ItemSearch, passesVisibilityFilter } from "./item-search.ts";
 import { availableUnits, type StockedItem } from "./item-stock.ts";
 import type { ItemTable, NamedItem } from "./item-table.ts";
 
-export type ItemOrder = "id" | "name" | "stock" | "sales";
+export type ItemSortOrder = "id" | "name" | "stock" | "sales";
 
 export interface ItemRankingQuery extends Omit<ItemFilter, "after"> {
   /** `stock` sorts by lowest stock first, and `sales` by highest volume first. */
-  readonly sort: ItemOrder;
+  readonly sort: ItemSortOrder;
   /** Selects only items of which at most this many units can be bought. */
   readonly maxQuantity?: number;
   /** Selects only items that sort after this position, for fetching the next page. */
@@ -26,8 +26,8 @@ export interface ItemRank {
 
 export type RankedItem = NamedItem & StockedItem & { readonly volume: number };
 
-export function rankOf(
-  sort: ItemOrder,
+export function itemRankOf(
+  sort: ItemSortOrder,
   item: Pick<RankedItem, "id" | "name" | "quantity" | "volume">,
 ): ItemRank {
   const values = { id: item.id, name: item.name.toLowerCase(), stock: item.quantity, sales: -item.volume };
@@ -41,7 +41,7 @@ function isBefore(a: ItemRank, b: ItemRank): boolean {
 /** Items examined between two calls of `isTimeUp`. */
 const itemsPerTimeCheck = 1_000;
 
-interface Found<I> {
+interface RankedEntry<I> {
   readonly rank: ItemRank;
   readonly item: I;
 }
@@ -52,9 +52,9 @@ export class ItemRanking<I extends RankedItem> {
   readonly #query: ItemRankingQuery;
   readonly #search: ItemSearch<I> | undefined;
   #candidates: readonly I[] | undefined;
-  #next = 0;
+  #nextCandidateIndex = 0;
   /** The best-ranked items found so far, in order, and at most `limit` of them. */
-  readonly #found: Found<I>[] = [];
+  readonly #topItems: RankedEntry<I>[] = [];
 
   constructor(table: ItemTable<I>, query: ItemRankingQuery) {
     this.table = table;
@@ -70,32 +70,33 @@ export class ItemRanking<I extends RankedItem> {
   run(isTimeUp: () => boolean = () => false): I[] | undefined {
     this.#candidates ??= this.#search === undefined ? this.table.items : this.#search.run(isTimeUp);
     if (this.#candidates === undefined) return undefined;
-    while (this.#next < this.#candidates.length) {
-      const end = Math.min(this.#candidates.length, this.#next + itemsPerTimeCheck);
-      for (; this.#next < end; this.#next++) this.#consider(this.#candidates[this.#next] as I);
+    while (this.#nextCandidateIndex < this.#candidates.length) {
+      const end = Math.min(this.#candidates.length, this.#nextCandidateIndex + itemsPerTimeCheck);
+      for (; this.#nextCandidateIndex < end; this.#nextCandidateIndex++)
+        this.#insertIfOnPage(this.#candidates[this.#nextCandidateIndex] as I);
       if (end < this.#candidates.length && isTimeUp()) return undefined;
     }
-    return this.#found.map(({ item }) => item);
+    return this.#topItems.map(({ item }) => item);
   }
 
-  #consider(item: I): void {
+  #insertIfOnPage(item: I): void {
     const { sort, maxQuantity, after, limit } = this.#query;
-    if (!isListedIn(this.#query, item)) return;
+    if (!passesVisibilityFilter(this.#query, item)) return;
     const quantity = availableUnits(this.table.items, item);
     if (maxQuantity !== undefined && quantity > maxQuantity) return;
-    const rank = rankOf(sort, quantity === item.quantity ? item : { ...item, quantity });
+    const rank = itemRankOf(sort, quantity === item.quantity ? item : { ...item, quantity });
     if (after !== undefined && !isBefore(after, rank)) return;
-    const last = this.#found.at(-1);
-    const isFull = this.#found.length >= limit;
+    const last = this.#topItems.at(-1);
+    const isFull = this.#topItems.length >= limit;
     if (isFull && last !== undefined && !isBefore(rank, last.rank)) return;
     let low = 0;
-    let high = this.#found.length;
+    let high = this.#topItems.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (isBefore((this.#found[middle] as Found<I>).rank, rank)) low = middle + 1;
+      if (isBefore((this.#topItems[middle] as RankedEntry<I>).rank, rank)) low = middle + 1;
       else high = middle;
     }
-    if (isFull) this.#found.pop();
-    this.#found.splice(low, 0, { rank, item });
+    if (isFull) this.#topItems.pop();
+    this.#topItems.splice(low, 0, { rank, item });
   }
 }

@@ -17,7 +17,7 @@ import { itemsPerBlock } from "./text-block.ts";
 
 type Texts = Partial<Pick<NamedItem, "title" | "topic">>;
 
-function add(table: ItemTable<NamedItem>, name: string, { title, topic }: Texts = {}) {
+function addItem(table: ItemTable<NamedItem>, name: string, { title, topic }: Texts = {}) {
   const id = itemId(table.items.length + 1);
   addToItemTable(table, {
     id,
@@ -34,8 +34,8 @@ test("an item search ignores case in any script, and reflects later changes to t
   const table = emptyItemTable<NamedItem>();
   const find = (filter: Partial<ItemFilter>) =>
     selectItems(table, { limit: 9, ...filter }).map(({ name }) => name);
-  add(table, "Чай", { title: "Индийский чай", topic: "Напитки" });
-  add(table, "Käse", { topic: "Käse" });
+  addItem(table, "Чай", { title: "Индийский чай", topic: "Напитки" });
+  addItem(table, "Käse", { topic: "Käse" });
   const [tea] = table.items;
   assert.ok(tea !== undefined);
   assert.deepEqual(find({ q: "чай" }), ["Чай"]);
@@ -48,7 +48,7 @@ test("an item search ignores case in any script, and reflects later changes to t
   assert.deepEqual(find({ q: "ИНДИЙ" }), []);
   assert.deepEqual(find({ topic: "напитки" }), []);
   assert.deepEqual(find({ q: "GRÜN" }), ["Чай"]);
-  add(table, "Grünkohl");
+  addItem(table, "Grünkohl");
   assert.deepEqual(find({ q: "grün", after: itemId(1) }), ["Grünkohl"]);
   assert.deepEqual(find({ after: itemId(1), limit: 1 }), ["Käse"]);
   clearItemTable(table);
@@ -56,7 +56,7 @@ test("an item search ignores case in any script, and reflects later changes to t
 });
 
 /** A reference implementation of the search, as simple as possible. */
-function fits({ name, title, topic }: NamedItem, filter: ItemFilter): boolean {
+function matchesFilter({ name, title, topic }: NamedItem, filter: ItemFilter): boolean {
   if (filter.topic !== undefined && (topic === undefined || searchForm(topic) !== searchForm(filter.topic)))
     return false;
   if (filter.q === undefined) return true;
@@ -64,50 +64,51 @@ function fits({ name, title, topic }: NamedItem, filter: ItemFilter): boolean {
   return part !== "" && [name, title].some((text) => text !== undefined && searchForm(text).includes(part));
 }
 
-function plainly(table: ItemTable<NamedItem>, filter: ItemFilter): NamedItem[] {
+function referenceSearch(table: ItemTable<NamedItem>, filter: ItemFilter): NamedItem[] {
   const { after = 0, limit } = filter;
-  return table.items.filter((item) => item.id > after && fits(item, filter)).slice(0, limit);
+  return table.items.filter((item) => item.id > after && matchesFilter(item, filter)).slice(0, limit);
 }
 
 /**
  * Random texts from a small alphabet, so that searches often match. It has characters of one, two and three bytes, a
  * surrogate pair, and some that normalisation changes.
  */
-const text = (maxLength: number) =>
+const someText = (maxLength: number) =>
   fc
     .array(fc.constantFrom("a", "B", "b", " ", "c", "é", "ß", "я", "Я", "茶", "🍎", "\u200d"), {
       minLength: 1,
       maxLength,
     })
     .map((characters) => characters.join(""));
-const texts = fc.record(
-  { title: text(12), topic: fc.constantFrom("a", "A", "ab", "茶", " ") },
+const someTitleAndTopic = fc.record(
+  { title: someText(12), topic: fc.constantFrom("a", "A", "ab", "茶", " ") },
   { requiredKeys: [] },
 );
-const filters = fc
+const someFilter = fc
   .record(
-    { q: text(4), topic: fc.constantFrom("a", "AB", "茶", "b"), after: fc.nat(3 * itemsPerBlock) },
+    { q: someText(4), topic: fc.constantFrom("a", "AB", "茶", "b"), after: fc.nat(3 * itemsPerBlock) },
     { requiredKeys: [] },
   )
   .chain((filter) => fc.record({ filter: fc.constant(filter), limit: fc.constantFrom(1, 5, 1_000) }))
   .map(({ filter: { after, ...filter }, limit }): ItemFilter => {
     return { ...filter, ...(after !== undefined && { after: itemId(after) }), limit };
   });
-const item = fc.record({ name: text(8), texts });
+const someItem = fc.record({ name: someText(8), texts: someTitleAndTopic });
 
-function fill(table: ItemTable<NamedItem>, items: readonly { name: string; texts: Texts }[]) {
-  for (const { name, texts } of items) add(table, `${name}${table.items.length}`, texts);
+function addItems(table: ItemTable<NamedItem>, items: readonly { name: string; texts: Texts }[]) {
+  for (const { name, texts } of items) addItem(table, `${name}${table.items.length}`, texts);
 }
 
 test("a search finds the same items as a simple reference implementation", () => {
   fc.assert(
     fc.property(
-      fc.array(item, { maxLength: 3 * itemsPerBlock, size: "max" }),
-      fc.array(filters, { minLength: 1, maxLength: 20 }),
+      fc.array(someItem, { maxLength: 3 * itemsPerBlock, size: "max" }),
+      fc.array(someFilter, { minLength: 1, maxLength: 20 }),
       (items, asked) => {
         const table = emptyItemTable<NamedItem>();
-        fill(table, items);
-        for (const filter of asked) assert.deepEqual(selectItems(table, filter), plainly(table, filter));
+        addItems(table, items);
+        for (const filter of asked)
+          assert.deepEqual(selectItems(table, filter), referenceSearch(table, filter));
       },
     ),
   );
@@ -115,28 +116,28 @@ test("a search finds the same items as a simple reference implementation", () =>
 
 test("an item search that pauses while items change returns the matches as of the moment it finishes", () => {
   const manyBlocks = 40;
-  const change = fc.record({ at: fc.nat(manyBlocks * itemsPerBlock - 1), texts });
+  const change = fc.record({ at: fc.nat(manyBlocks * itemsPerBlock - 1), texts: someTitleAndTopic });
   fc.assert(
     fc.property(
-      fc.array(item, { minLength: 1, maxLength: 9 }),
-      filters,
+      fc.array(someItem, { minLength: 1, maxLength: 9 }),
+      someFilter,
       fc.array(fc.array(change, { maxLength: 4 }), { minLength: 3, maxLength: 8 }),
       (some, filter, pauses) => {
         const table = emptyItemTable<NamedItem>();
-        while (table.items.length < manyBlocks * itemsPerBlock) fill(table, some);
+        while (table.items.length < manyBlocks * itemsPerBlock) addItems(table, some);
         const search = new ItemSearch(table, filter);
         for (const changes of pauses) {
           const found = search.run(() => true);
-          if (found !== undefined) assert.deepEqual(found, plainly(table, filter));
+          if (found !== undefined) assert.deepEqual(found, referenceSearch(table, filter));
           for (const {
             at,
             texts: { title, topic },
           } of changes) {
             setTexts(table, table.items[at] as NamedItem, { title, topic });
           }
-          fill(table, some.slice(0, 1));
+          addItems(table, some.slice(0, 1));
         }
-        assert.deepEqual(search.run(), plainly(table, filter));
+        assert.deepEqual(search.run(), referenceSearch(table, filter));
       },
     ),
     { numRuns: byDepth(10, 10, 50) },

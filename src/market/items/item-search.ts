@@ -5,10 +5,10 @@ import { type ItemTable, isHidden, isRetired, type NamedItem, variantsOf } from 
 import {
   itemsPerBlock,
   makeTextBlock,
-  matchingItems,
+  matchingItemsMask,
+  prepareTextQuery,
   type TextBlock,
   type TextQuery,
-  textQuery,
 } from "./text-block.ts";
 
 /** All given conditions must hold. */
@@ -26,7 +26,7 @@ export interface ItemFilter {
   readonly isPublic?: boolean;
 }
 
-export const isListedIn = (
+export const passesVisibilityFilter = (
   { retired = false, isPublic }: Omit<ItemFilter, "after">,
   item: NamedItem,
 ): boolean => isRetired(item) === retired && !(isPublic && isHidden(item));
@@ -46,17 +46,17 @@ export class ItemSearch<I extends NamedItem> {
   readonly #filter: ItemFilter;
   readonly #query: TextQuery | undefined;
   /**
-   * The blocks searched so far, starting with the one that contains the first id above the filter's `after`. `#matches`
+   * The blocks searched so far, starting with the one that contains the first id above the filter's `after`. `#matchMasks`
    * has a bit mask of each block's matching items.
    */
-  readonly #blocks: TextBlock[] = [];
-  readonly #matches: number[] = [];
+  readonly #searchedBlocks: TextBlock[] = [];
+  readonly #matchMasks: number[] = [];
 
   constructor(table: ItemTable<I>, filter: ItemFilter) {
     this.table = table;
     this.#filter = filter;
     const { topic, q } = filter;
-    this.#query = topic === undefined && q === undefined ? undefined : textQuery(q, topic);
+    this.#query = topic === undefined && q === undefined ? undefined : prepareTextQuery(q, topic);
   }
 
   /**
@@ -66,9 +66,9 @@ export class ItemSearch<I extends NamedItem> {
   run(isTimeUp: () => boolean = () => false): I[] | undefined {
     const { items, textBlocks } = this.table;
     const { after = 0, limit, topic, q, product } = this.#filter;
-    const isListed = (item: NamedItem): boolean => isListedIn(this.#filter, item);
+    const isListed = (item: NamedItem): boolean => passesVisibilityFilter(this.#filter, item);
     if (product !== undefined) {
-      const isFound = (item: I): boolean => item.id > after && isListed(item) && this.#hasTexts(item);
+      const isFound = (item: I): boolean => item.id > after && isListed(item) && this.#matchesTextQuery(item);
       return firstWhere(variantsOf(this.table, product), isFound, 0, limit);
     }
     if (topic === undefined && q === undefined) return firstWhere(items, isListed, after, limit);
@@ -80,7 +80,7 @@ export class ItemSearch<I extends NamedItem> {
     for (let i = 0; (first + i) * itemsPerBlock < items.length && found.length < limit; i++) {
       const start = (first + i) * itemsPerBlock;
       let block = textBlocks[first + i];
-      if (block === undefined || block !== this.#blocks[i]) {
+      if (block === undefined || block !== this.#searchedBlocks[i]) {
         if (searched === blocksPerTimeCheck) {
           if (isTimeUp()) return undefined;
           searched = 0;
@@ -88,10 +88,10 @@ export class ItemSearch<I extends NamedItem> {
         searched++;
         block ??= makeTextBlock(items.slice(start, start + itemsPerBlock));
         textBlocks[first + i] = block;
-        this.#blocks[i] = block;
-        this.#matches[i] = matchingItems(block, query);
+        this.#searchedBlocks[i] = block;
+        this.#matchMasks[i] = matchingItemsMask(block, query);
       }
-      for (let matches = this.#matches[i] as number; matches !== 0; matches &= matches - 1) {
+      for (let matches = this.#matchMasks[i] as number; matches !== 0; matches &= matches - 1) {
         const item = present(items[start + 31 - Math.clz32(matches & -matches)], "an item of a block");
         if (item.id > after && found.length < limit && isListed(item)) found.push(item);
       }
@@ -99,9 +99,9 @@ export class ItemSearch<I extends NamedItem> {
     return found;
   }
 
-  #hasTexts(item: I): boolean {
+  #matchesTextQuery(item: I): boolean {
     if ((this.#filter.topic ?? this.#filter.q) === undefined) return true;
-    return this.#query !== undefined && matchingItems(makeTextBlock([item]), this.#query) !== 0;
+    return this.#query !== undefined && matchingItemsMask(makeTextBlock([item]), this.#query) !== 0;
   }
 }
 

@@ -10,7 +10,7 @@ import { type Codec, type Described, flag, list, optional, record, signed, varin
 import type { ItemId, Position } from "../../lib/units.ts";
 import { itemText } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
-import { coveringTerms } from "./bundle-terms.ts";
+import { termsImposedOnBundles } from "./bundle-terms.ts";
 import type { ItemLinks } from "./item-links.ts";
 import { isHidden } from "./item-table.ts";
 import type { StoredTerms } from "./item-terms.ts";
@@ -23,7 +23,7 @@ export const locationName = itemText("a location");
 export const perLocation = <T>(codec: Codec<T>, least = 1): Codec<readonly T[]> =>
   list(codec, least, requestLimits.locationsMax, "a number of locations");
 
-const place = record("an item's units at a location", {
+const locationStock = record("an item's units at a location", {
   location: locationName,
   /** Set if this location does not sell. The item's totals then exclude its units. */
   isAside: flag(1),
@@ -44,10 +44,10 @@ const place = record("an item's units at a location", {
    */
   displaced: optional(16, signed(32)),
 });
-export type Place = Described<typeof place>;
+export type LocationStock = Described<typeof locationStock>;
 
 /** An item's units at each location other than `default`, in the order in which the locations were created. */
-export const itemPlaces = perLocation(place);
+export const itemPlaces = perLocation(locationStock);
 
 /** A change of an item's stock. Its initial supply plus all its movements equals its current stock. */
 export interface StockMovement {
@@ -77,7 +77,7 @@ export interface StockedItem {
   readonly changed: Position;
   readonly terms?: StoredTerms | undefined;
   readonly links?: ItemLinks | undefined;
-  readonly places?: readonly Place[] | undefined;
+  readonly places?: readonly LocationStock[] | undefined;
 }
 
 /**
@@ -90,7 +90,7 @@ export const ownQuantity = ({ links, quantity }: StockedItem): number => links?.
 export const unitsSold = (item: StockedItem): number => item.supplied - ownQuantity(item) - (item.held ?? 0);
 
 /** Returns the item's stock at a location, or zeros if it was never there. `location` must be the canonical name. */
-export function stockAt(item: StockedItem, location: string = defaultLocation): Place {
+export function stockAt(item: StockedItem, location: string = defaultLocation): LocationStock {
   const { places = [] } = item;
   if (location !== defaultLocation) {
     const found = places.find((each) => each.location === location);
@@ -122,7 +122,7 @@ export const onHand = ({
   held = 0,
   committed = 0,
   displaced = 0,
-}: Pick<StockedItem & Place, "links" | "quantity" | "displaced"> &
+}: Pick<StockedItem & LocationStock, "links" | "quantity" | "displaced"> &
   Pick<StockedItem, "held" | "committed">): number => (links?.own ?? quantity) + held + committed + displaced;
 
 /** The net units that restocks, edits and transfers have added to the free stock at the location. */
@@ -132,7 +132,7 @@ export function adjustedUnits(item: StockedItem, location: string = defaultLocat
 }
 
 /** Returns the item's stock at each current or former location, `default` first. */
-export function stocksOf(item: StockedItem): readonly Place[] {
+export function stockByLocation(item: StockedItem): readonly LocationStock[] {
   const first = stockAt(item);
   const isUsed =
     first.quantity !== 0 ||
@@ -143,13 +143,13 @@ export function stocksOf(item: StockedItem): readonly Place[] {
 }
 
 /**
- * Returns the item's stock at each location like `stocksOf`, but counts held and committed units where they physically
+ * Returns the item's stock at each location like `stockByLocation`, but counts held and committed units where they physically
  * lie, not where they are booked. If a location has fewer units than are booked there, its committed units are reduced
  * first, and then its held ones.
  */
-export function shelvesOf(item: StockedItem): readonly Place[] {
-  const stocks = stocksOf(item);
-  const heldElsewhere = ({ committed = 0, displaced = 0 }: Place): number =>
+export function physicalStockByLocation(item: StockedItem): readonly LocationStock[] {
+  const stocks = stockByLocation(item);
+  const heldElsewhere = ({ committed = 0, displaced = 0 }: LocationStock): number =>
     Math.max(0, -displaced - committed);
   let unplaced = stocks.reduce((sum, stock) => sum + heldElsewhere(stock), 0);
   return stocks.map((stock) => {
@@ -163,16 +163,19 @@ export function shelvesOf(item: StockedItem): readonly Place[] {
 
 /** Returns the locations that physically have units of the item which are booked at another location. */
 export const surplusLocations = (item: StockedItem): readonly string[] =>
-  stocksOf(item).flatMap(({ location, displaced = 0 }) => (displaced > 0 ? location : []));
+  stockByLocation(item).flatMap(({ location, displaced = 0 }) => (displaced > 0 ? location : []));
 
-const usedItem = (items: readonly StockedItem[], id: number): StockedItem =>
+const componentWithId = (items: readonly StockedItem[], id: number): StockedItem =>
   present(items[id - 1], "a used item");
 
 /**
  * Returns the stocks that one unit of the item takes from (its own and its components'), with the units taken from
  * each.
  */
-export function stocksTaken({ id, links }: Pick<StockedItem, "links"> & { readonly id: ItemId }): readonly {
+export function stocksTakenPerUnit({
+  id,
+  links,
+}: Pick<StockedItem, "links"> & { readonly id: ItemId }): readonly {
   readonly id: ItemId;
   readonly units: number;
 }[] {
@@ -185,7 +188,7 @@ export function stocksTaken({ id, links }: Pick<StockedItem, "links"> & { readon
  */
 export function availableUnits(items: readonly StockedItem[], { links, quantity }: StockedItem): number {
   if (links?.uses === undefined) return quantity;
-  const allowed = links.uses.map(({ id, units }) => Math.floor(usedItem(items, id).quantity / units));
+  const allowed = links.uses.map(({ id, units }) => Math.floor(componentWithId(items, id).quantity / units));
   return Math.min(...allowed, ...(links.hasNoStock ? [] : [quantity]));
 }
 
@@ -193,18 +196,18 @@ export function availableUnits(items: readonly StockedItem[], { links, quantity 
  * Converts a stored item row to what queries return: a bundle's `quantity` and `changed` then take its components into
  * account.
  */
-export function shownRow<Row extends StockedItem>(items: readonly StockedItem[], row: Row): Row {
+export function withComponentStock<Row extends StockedItem>(items: readonly StockedItem[], row: Row): Row {
   const { links } = row;
   if (links?.uses === undefined) return row;
   const uses = links.uses.map((use) => {
-    const used = usedItem(items, use.id);
-    const terms = coveringTerms(used);
+    const used = componentWithId(items, use.id);
+    const terms = termsImposedOnBundles(used);
     return { ...use, name: used.name, ...(isHidden(used) && { hidden: true }), ...(terms && { terms }) };
   });
   return {
     ...row,
     quantity: availableUnits(items, row),
-    changed: Math.max(row.changed, ...uses.map(({ id }) => usedItem(items, id).changed)),
+    changed: Math.max(row.changed, ...uses.map(({ id }) => componentWithId(items, id).changed)),
     links: { ...links, uses, own: row.quantity },
   };
 }

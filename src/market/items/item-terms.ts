@@ -27,45 +27,45 @@ export interface ItemTerms {
   readonly coversBundles?: boolean;
 }
 
-const limit = integer(1, requestLimits.stockMax, "a limit on units");
-const time = integer(0, requestLimits.timeMax, "a time");
-const unit = itemText("a unit");
+const unitLimit = integer(1, requestLimits.stockMax, "a limit on units");
+const unixTimeMs = integer(0, requestLimits.timeMax, "a time");
+const unitLabel = itemText("a unit");
 
-const fields = {
+const termsFields = {
   retired: optional(1, constant(true)),
-  maxPerOrder: optional(2, limit),
-  maxPerCustomer: optional(4, limit),
-  availableFrom: optional(8, time),
-  availableUntil: optional(16, time),
-  unit: optional(32, unit),
+  maxPerOrder: optional(2, unitLimit),
+  maxPerCustomer: optional(4, unitLimit),
+  availableFrom: optional(8, unixTimeMs),
+  availableUntil: optional(16, unixTimeMs),
+  unit: optional(32, unitLabel),
   hidden: optional(256, constant(true)),
   requiresShipping: optional(512, boolean),
   coversBundles: optional(1024, boolean),
 } satisfies Fields<ItemTerms>;
 
-const notEmpty = (terms: object): string | undefined =>
+const requireSomeField = (terms: object): string | undefined =>
   Object.keys(terms).length === 0 ? "an item's terms must have at least one field" : undefined;
 
-export const itemTerms = checked(record("terms", fields), notEmpty);
+export const itemTerms = checked(record("terms", termsFields), requireSomeField);
 
 export const storedTerms = checked(
   record("terms", {
-    ...fields,
+    ...termsFields,
     /** The position from which purchases count towards `maxPerCustomer`: the command that first set that limit. */
     countedSince: optional(64, varint<Position>()),
   }),
-  notEmpty,
+  requireSomeField,
 );
 export type StoredTerms = Described<typeof storedTerms>;
 
 /** An edit of an item's terms of sale. An absent field stays as it is, and `null` removes it. */
 export const termsChange = record("a change of terms", {
   retired: optional(1, nullable(constant(true))),
-  maxPerOrder: optional(2, nullable(limit)),
-  maxPerCustomer: optional(4, nullable(limit)),
-  availableFrom: optional(8, nullable(time)),
-  availableUntil: optional(16, nullable(time)),
-  unit: optional(32, nullable(unit)),
+  maxPerOrder: optional(2, nullable(unitLimit)),
+  maxPerCustomer: optional(4, nullable(unitLimit)),
+  availableFrom: optional(8, nullable(unixTimeMs)),
+  availableUntil: optional(16, nullable(unixTimeMs)),
+  unit: optional(32, nullable(unitLabel)),
   hidden: optional(256, nullable(constant(true))),
   requiresShipping: optional(512, nullable(boolean)),
   coversBundles: optional(1024, nullable(boolean)),
@@ -77,7 +77,7 @@ export type TermsChange = Described<typeof termsChange>;
  * Returns the lowest rules version that supports the terms of sale in a new item or an edit. Only `hidden`,
  * `requiresShipping` and `coversBundles` raise it above 1.
  */
-export function termsSince({
+export function minRulesForTerms({
   terms,
   product,
 }: {
@@ -91,7 +91,7 @@ export function termsSince({
 }
 
 /** Applies an edit to terms of sale. Returns undefined if no field remains. `at` is the current position. */
-export function changedTerms(
+export function applyTermsChange(
   terms: StoredTerms | undefined,
   change: TermsChange & { readonly countedSince?: null },
   at: Position,
@@ -103,7 +103,7 @@ export function changedTerms(
   }
   // The fields follow the codec's order, so that equal terms also serialise to equal text in the store.
   const next: { maxPerCustomer?: number; countedSince?: Position } = {};
-  for (const name of [...Object.keys(fields), "countedSince"])
+  for (const name of [...Object.keys(termsFields), "countedSince"])
     if (changed[name] !== undefined) Object.assign(next, { [name]: changed[name] });
   if (next.maxPerCustomer !== undefined) next.countedSince ??= at;
   return Object.keys(next).length === 0 ? undefined : next;

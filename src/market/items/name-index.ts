@@ -10,7 +10,7 @@ interface Named {
 }
 
 /** Hashes a name, ignoring the case of A–Z as `foldName` does. */
-function hashOf(name: string): number {
+function hashFoldedName(name: string): number {
   let hash = 1;
   for (let i = 0; i < name.length; i++) {
     const code = name.charCodeAt(i);
@@ -42,9 +42,9 @@ export class NameIndex<I extends Named> {
 
   get(name: string): I | undefined {
     const slots = this.#slots;
-    const hash = hashOf(name);
-    let at = this.#home(hash);
-    for (let left = this.#probesMax; left > 0 && slots[at] !== 0; left--, at = this.#next(at)) {
+    const hash = hashFoldedName(name);
+    let at = this.#firstSlotOffset(hash);
+    for (let left = this.#probesMax; left > 0 && slots[at] !== 0; left--, at = this.#nextSlotOffset(at)) {
       if (slots[at + 1] !== hash) continue;
       const item = this.#items[(slots[at] as number) - 1] as I;
       if (item.name === name || foldName(item.name) === foldName(name)) return item;
@@ -62,13 +62,13 @@ export class NameIndex<I extends Named> {
    */
   add({ id, name }: I): void {
     if (4 * ++this.#size > this.#slots.length) this.#grow();
-    this.#put(id, hashOf(name));
+    this.#insertId(id, hashFoldedName(name));
   }
 
   /** Removes an item, which must still have the name with which it was added. */
   delete({ id, name }: I): void {
     const slots = this.#slots;
-    let at = this.#find(id, hashOf(name));
+    let at = this.#findSlotWithId(id, hashFoldedName(name));
     this.#size--;
     if (at === undefined) {
       const folded = foldName(name);
@@ -79,10 +79,10 @@ export class NameIndex<I extends Named> {
     }
     slots[at] = 0;
     // A lookup stops at an empty slot, so the entries after the deleted one are reinserted.
-    for (at = this.#next(at); slots[at] !== 0; at = this.#next(at)) {
+    for (at = this.#nextSlotOffset(at); slots[at] !== 0; at = this.#nextSlotOffset(at)) {
       const moved = slots[at] as number;
       slots[at] = 0;
-      this.#put(moved, slots[at + 1] as number);
+      this.#insertId(moved, slots[at + 1] as number);
     }
   }
 
@@ -95,24 +95,24 @@ export class NameIndex<I extends Named> {
     this.#size = 0;
   }
 
-  #home(hash: number): number {
+  #firstSlotOffset(hash: number): number {
     return (hash << 1) & (this.#slots.length - 1);
   }
 
-  #next(at: number): number {
+  #nextSlotOffset(at: number): number {
     return (at + 2) & (this.#slots.length - 1);
   }
 
   /** Returns the first slot in this hash's probe sequence that contains `id`. */
-  #find(id: number, hash: number): number | undefined {
-    let at = this.#home(hash);
-    for (let left = this.#probesMax; left > 0; left--, at = this.#next(at))
+  #findSlotWithId(id: number, hash: number): number | undefined {
+    let at = this.#firstSlotOffset(hash);
+    for (let left = this.#probesMax; left > 0; left--, at = this.#nextSlotOffset(at))
       if (this.#slots[at] === id) return at;
     return undefined;
   }
 
-  #put(id: number, hash: number): void {
-    const at = this.#find(0, hash);
+  #insertId(id: number, hash: number): void {
+    const at = this.#findSlotWithId(0, hash);
     if (at === undefined) {
       const item = this.#items[id - 1] as I;
       const folded = foldName(item.name);
@@ -127,6 +127,6 @@ export class NameIndex<I extends Named> {
     const old = this.#slots;
     this.#slots = new Int32Array(2 * old.length);
     for (let at = 0; at < old.length; at += 2)
-      if (old[at] !== 0) this.#put(old[at] as number, old[at + 1] as number);
+      if (old[at] !== 0) this.#insertId(old[at] as number, old[at + 1] as number);
   }
 }

@@ -10,7 +10,7 @@
  */
 import { searchForm } from "../values/search-text.ts";
 
-/** The number of items in a block. It equals the number of bits in the result of `matchingItems`. */
+/** The number of items in a block. It equals the number of bits in the result of `matchingItemsMask`. */
 export const itemsPerBlock = 32;
 
 /** The fields of an item that a search looks at. */
@@ -57,7 +57,7 @@ const signatureBitsMin = 256;
  * Hashes a character sequence, from its first character and the hash of the rest (0 if there is none). Use the result's
  * upper bits, which are mixed best.
  */
-function hashRun(rest: number, first: number): number {
+function hashSequence(rest: number, first: number): number {
   return Math.imul((rest ^ (rest >>> 15)) + first + 1, 0x9e37_79b1);
 }
 
@@ -70,11 +70,11 @@ function addToSignature(signature: Uint32Array, shift: number, text: string): vo
   let second = 0;
   for (let i = 0; i < text.length; i++) {
     const third = text.charCodeAt(i);
-    const one = hashRun(0, third);
-    const two = hashRun(one, second);
+    const one = hashSequence(0, third);
+    const two = hashSequence(one, second);
     add(one);
     add(two);
-    add(hashRun(two, first));
+    add(hashSequence(two, first));
     first = second;
     second = third;
   }
@@ -93,24 +93,24 @@ export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
   let bits = signatureBitsMin;
   while (bits < (texts.length + topics.length) * signatureBitsPerCharacter) bits *= 2;
   const signature = new Uint32Array(bits / 32);
-  const shift = shiftOf(signature);
+  const shift = signatureShift(signature);
   addToSignature(signature, shift, texts);
   addToSignature(signature, shift, topics);
   return { texts, topics, signature };
 }
 
 /** Returns the right shift that turns a hash into a bit index of the signature. */
-function shiftOf(signature: Uint32Array): number {
+function signatureShift(signature: Uint32Array): number {
   return Math.clz32(signature.length * 32 - 1);
 }
 
 /** The hashes of all three-character sequences of a text, or of the whole text if it is shorter. */
-function hashesOf(text: string): number[] {
+function trigramHashes(text: string): number[] {
   const hashes: number[] = [];
   const length = Math.min(3, text.length);
   for (let end = length; end <= text.length; end++) {
     let hash = 0;
-    for (let i = end - 1; i >= end - length; i--) hash = hashRun(hash, text.charCodeAt(i));
+    for (let i = end - 1; i >= end - length; i--) hash = hashSequence(hash, text.charCodeAt(i));
     hashes.push(hash);
   }
   return hashes;
@@ -120,7 +120,7 @@ function hashesOf(text: string): number[] {
  * Prepares a search for the text `q`, a topic, or both. At least one must be given. Returns `undefined` if no item can
  * match.
  */
-export function textQuery(q: string | undefined, topic: string | undefined): TextQuery | undefined {
+export function prepareTextQuery(q: string | undefined, topic: string | undefined): TextQuery | undefined {
   const part = q === undefined ? undefined : searchForm(q);
   const form = topic === undefined ? undefined : searchForm(topic);
   // `part` is empty if `q` has only white space or invisible characters. No name or title consists of those, so nothing
@@ -130,28 +130,28 @@ export function textQuery(q: string | undefined, topic: string | undefined): Tex
   return {
     part,
     topic: line,
-    hashes: [part, line].flatMap((text) => (text === undefined ? [] : hashesOf(text))),
+    hashes: [part, line].flatMap((text) => (text === undefined ? [] : trigramHashes(text))),
   };
 }
 
 /** Searches a block, and returns a bit mask in which bit `i` is set if item `i` matches. */
-export function matchingItems(block: TextBlock, { part, topic, hashes }: TextQuery): number {
+export function matchingItemsMask(block: TextBlock, { part, topic, hashes }: TextQuery): number {
   const { signature } = block;
-  const shift = shiftOf(signature);
+  const shift = signatureShift(signature);
   for (const hash of hashes) {
     const bit = hash >>> shift;
     if (((signature[bit >>> 5] as number) & (1 << (bit & 31))) === 0) return 0;
   }
-  const topicMatches = topic === undefined ? -1 : itemsContaining(block.topics, topic);
+  const topicMatches = topic === undefined ? -1 : maskOfTextsContaining(block.topics, topic);
   if (part === undefined || topicMatches === 0) return topicMatches;
-  return topicMatches & itemsContaining(block.texts, part);
+  return topicMatches & maskOfTextsContaining(block.texts, part);
 }
 
 /**
  * Returns a bit mask in which bit `i` is set if text `i` of `joined` contains `part`. `part` may begin and end with
  * separators.
  */
-function itemsContaining(joined: string, part: string): number {
+function maskOfTextsContaining(joined: string, part: string): number {
   let items = 0;
   let item = -1;
   /** The first separator not yet counted. */

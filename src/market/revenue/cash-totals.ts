@@ -5,7 +5,7 @@
 import { type Described, record } from "../../lib/codec.ts";
 import { grandTotal } from "../changes/order-amounts.ts";
 import type { Mutable, OrderRow } from "../tables/rows.ts";
-import { exactSum, plus } from "./exact-sum.ts";
+import { addExact, exactSum } from "./exact-sum.ts";
 
 /** This encoding is stored in databases, so it must never change. */
 export const cashTotals = record("totals of cash", {
@@ -21,7 +21,7 @@ export const cashTotals = record("totals of cash", {
 });
 export type CashTotals = Mutable<Described<typeof cashTotals>>;
 
-export const noCash = (): CashTotals => ({
+export const zeroCashTotals = (): CashTotals => ({
   discountMinor: 0,
   shippingMinor: 0,
   feeMinor: 0,
@@ -32,15 +32,15 @@ export const noCash = (): CashTotals => ({
 });
 
 export function addCash(to: CashTotals, more: CashTotals): void {
-  for (const name of Object.keys(to) as (keyof CashTotals)[]) to[name] = plus(to[name], more[name]);
+  for (const name of Object.keys(to) as (keyof CashTotals)[]) to[name] = addExact(to[name], more[name]);
 }
 
 export function addPayment(to: CashTotals, order: Pick<OrderRow, "lines" | "totalMinor" | "details">): void {
   const { adjustments = [], exchange } = order.details ?? {};
   for (const { kind, amountMinor, included } of adjustments) {
     const name = included ? "includedTaxMinor" : (`${kind}Minor` as const);
-    to[name] = plus(to[name], amountMinor);
+    to[name] = addExact(to[name], amountMinor);
   }
   if (exchange !== undefined)
-    to.exchangedMinor = plus(to.exchangedMinor, Math.min(exchange.creditMinor, grandTotal(order)));
+    to.exchangedMinor = addExact(to.exchangedMinor, Math.min(exchange.creditMinor, grandTotal(order)));
 }

@@ -15,7 +15,7 @@ export function toExactSum(value: bigint | string): ExactSum {
   return Number.isSafeInteger(Number(exact)) ? Number(exact) : exact;
 }
 
-export function plus(a: ExactSum, b: ExactSum): ExactSum {
+export function addExact(a: ExactSum, b: ExactSum): ExactSum {
   if (typeof a === "number" && typeof b === "number" && Number.isSafeInteger(a + b)) return a + b;
   return toExactSum(BigInt(a) + BigInt(b));
 }

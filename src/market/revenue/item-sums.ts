@@ -3,7 +3,7 @@
  * units and revenue.
  */
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
-import { type ExactSum, exactSum, plus } from "./exact-sum.ts";
+import { addExact, type ExactSum, exactSum } from "./exact-sum.ts";
 
 export interface ItemSum {
   readonly id: number;
@@ -32,7 +32,7 @@ export class ItemSums {
   /** Two elements for each item id: the units and the revenue. */
   #sums = new Float64Array(0);
   /** The amounts that would take a sum beyond the safe integers, keyed by the index in `#sums`. */
-  readonly #excess = new Map<number, ExactSum>();
+  readonly #overflowAmounts = new Map<number, ExactSum>();
   /** The ids of the items that have sums. An id may appear twice if its sums returned to 0 in between. */
   #ids: number[] = [];
 
@@ -73,17 +73,17 @@ export class ItemSums {
   }
 
   #addAt(place: number, more: ExactSum): void {
-    const sum = plus(this.#sums[place] as number, more);
+    const sum = addExact(this.#sums[place] as number, more);
     if (typeof sum === "number") this.#sums[place] = sum;
-    else this.#excess.set(place, plus(this.#excess.get(place) ?? 0, more));
+    else this.#overflowAmounts.set(place, addExact(this.#overflowAmounts.get(place) ?? 0, more));
   }
 
   #takeAt(place: number): ExactSum {
     const sum = this.#sums[place] as number;
     this.#sums[place] = 0;
-    if (this.#excess.size === 0) return sum;
-    const excess = this.#excess.get(place) ?? 0;
-    this.#excess.delete(place);
-    return plus(sum, excess);
+    if (this.#overflowAmounts.size === 0) return sum;
+    const excess = this.#overflowAmounts.get(place) ?? 0;
+    this.#overflowAmounts.delete(place);
+    return addExact(sum, excess);
   }
 }

@@ -4,10 +4,16 @@ import { present } from "../../lib/assert.ts";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { checked, type Described, list, optionalAtEnd, record, string, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
-import { addCash, type CashTotals, cashTotals, noCash } from "./cash-totals.ts";
+import { addCash, type CashTotals, cashTotals, zeroCashTotals } from "./cash-totals.ts";
 import { exactSum } from "./exact-sum.ts";
 import { type ItemSum, ItemSums } from "./item-sums.ts";
-import { addTotals, noRevenue, type RevenueSums, type RevenueTotals, revenueTotals } from "./revenue-sums.ts";
+import {
+  addTotals,
+  type RevenueSums,
+  type RevenueTotals,
+  revenueTotals,
+  zeroRevenueTotals,
+} from "./revenue-sums.ts";
 import { reportedTax, type TaxEntry, TaxSums } from "./tax-totals.ts";
 
 const periodsMax = 10_000;
@@ -41,43 +47,44 @@ export class RevenueReportBuilder {
   readonly first: number;
   readonly end: number;
   readonly #bounds: PeriodBounds;
-  readonly #periods: readonly RevenueTotals[];
-  readonly #cash: readonly CashTotals[];
-  readonly #items = new ItemSums();
+  readonly #revenueByPeriod: readonly RevenueTotals[];
+  readonly #cashByPeriod: readonly CashTotals[];
+  readonly #salesByItem = new ItemSums();
   readonly #taxes = new TaxSums();
 
   constructor(bounds: PeriodBounds) {
     this.first = present(bounds[0], "a bound");
     this.end = present(bounds.at(-1), "a bound");
     this.#bounds = bounds;
-    this.#periods = bounds.slice(1).map(noRevenue);
-    this.#cash = bounds.slice(1).map(noCash);
+    this.#revenueByPeriod = bounds.slice(1).map(zeroRevenueTotals);
+    this.#cashByPeriod = bounds.slice(1).map(zeroCashTotals);
   }
 
   /** Returns the index of the report's period that contains this quarter-hour, which must lie within the report. */
-  #indexOf(quarter: number): number {
+  #periodIndexOf(quarter: number): number {
     return firstIndexWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter) - 1;
   }
 
   #periodOf<T>(periods: readonly T[], quarter: number): T {
-    return present(periods[this.#indexOf(quarter)], "a quarter's period");
+    return present(periods[this.#periodIndexOf(quarter)], "a quarter's period");
   }
 
   addTotals(quarter: number, totals: RevenueTotals): void {
-    addTotals(this.#periodOf(this.#periods, quarter), totals);
+    addTotals(this.#periodOf(this.#revenueByPeriod, quarter), totals);
   }
 
   addCash(quarter: number, cash: CashTotals): void {
-    addCash(this.#periodOf(this.#cash, quarter), cash);
+    addCash(this.#periodOf(this.#cashByPeriod, quarter), cash);
   }
 
   addTaxes(entries: Iterable<TaxEntry>): void {
     for (const [quarter, name, totals] of entries)
-      if (quarter >= this.first && quarter < this.end) this.#taxes.add(this.#indexOf(quarter), name, totals);
+      if (quarter >= this.first && quarter < this.end)
+        this.#taxes.add(this.#periodIndexOf(quarter), name, totals);
   }
 
   addItems(piece: Uint8Array): void {
-    this.#items.add(piece);
+    this.#salesByItem.add(piece);
   }
 
   /** Adds these sums to the report, ignoring quarter-hours outside it. */
@@ -94,14 +101,20 @@ export class RevenueReportBuilder {
 
   finish(position: Position, nameOf: (id: number) => string): RevenueReport {
     const best: ItemSum[] = [];
-    this.#items.drain((id, units, revenueMinor) => {
+    this.#salesByItem.drain((id, units, revenueMinor) => {
       const sum = { id, units, revenueMinor };
       const place = best.findLastIndex((other) => sellsBetter(other, sum)) + 1;
       if (place < bestSellersMax) best.splice(place, 0, sum);
       if (best.length > bestSellersMax) best.pop();
     });
     const bestSellers = best.map((sum) => ({ ...sum, name: nameOf(sum.id) }));
-    return { position, periods: this.#periods, bestSellers, cash: this.#cash, taxes: this.#taxes.reported() };
+    return {
+      position,
+      periods: this.#revenueByPeriod,
+      bestSellers,
+      cash: this.#cashByPeriod,
+      taxes: this.#taxes.toReport(),
+    };
   }
 }
 

@@ -10,10 +10,10 @@ import { type Described, record } from "../../lib/codec.ts";
 import { type RefundStep, refundSteps } from "../changes/order-amounts.ts";
 import { remainingUnits } from "../changes/order-changes.ts";
 import { taxesOf } from "../changes/payment-parts.ts";
-import { type Breakdown, withBreakdowns } from "../changes/refund-breakdown.ts";
+import { type RefundBreakdown, withBreakdowns } from "../changes/refund-breakdown.ts";
 import type { Mutable, OrderRow, OrderState } from "../tables/rows.ts";
-import { addPayment, type CashTotals, noCash } from "./cash-totals.ts";
-import { exactSum, plus } from "./exact-sum.ts";
+import { addPayment, type CashTotals, zeroCashTotals } from "./cash-totals.ts";
+import { addExact, exactSum } from "./exact-sum.ts";
 import { writeItemSum } from "./item-sums.ts";
 import { TaxSums } from "./tax-totals.ts";
 
@@ -31,16 +31,16 @@ export const revenueTotals = record("totals of sales", {
 });
 export type RevenueTotals = Mutable<Described<typeof revenueTotals>>;
 
-export function noRevenue(): RevenueTotals {
+export function zeroRevenueTotals(): RevenueTotals {
   return { revenueMinor: 0, orders: 0, units: 0, returnedMinor: 0, returnedUnits: 0 };
 }
 
 export function addTotals(to: RevenueTotals, more: RevenueTotals): void {
-  to.revenueMinor = plus(to.revenueMinor, more.revenueMinor);
-  to.orders = plus(to.orders, more.orders);
-  to.units = plus(to.units, more.units);
-  to.returnedMinor = plus(to.returnedMinor, more.returnedMinor);
-  to.returnedUnits = plus(to.returnedUnits, more.returnedUnits);
+  to.revenueMinor = addExact(to.revenueMinor, more.revenueMinor);
+  to.orders = addExact(to.orders, more.orders);
+  to.units = addExact(to.units, more.units);
+  to.returnedMinor = addExact(to.returnedMinor, more.returnedMinor);
+  to.returnedUnits = addExact(to.returnedUnits, more.returnedUnits);
 }
 
 export interface QuarterSums {
@@ -51,13 +51,13 @@ export interface QuarterSums {
 
 export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines" | "totalMinor" | "details">;
 
-export type SummedRefund = RefundStep & { readonly breakdown?: Breakdown };
+export type SummedRefund = RefundStep & { readonly breakdown?: RefundBreakdown };
 
 /**
  * Returns an order's refunds and reversals for the revenue sums. Their breakdown is computed only if the order has a
  * tax.
  */
-export const summedRefunds = (state: OrderState): readonly SummedRefund[] =>
+export const refundsForRevenue = (state: OrderState): readonly SummedRefund[] =>
   taxesOf(state.order).length === 0 ? refundSteps(state) : withBreakdowns(state.order, refundSteps(state));
 
 /** Accumulates revenue, cash and tax totals by quarter-hour. Sell orders are ignored. */
@@ -72,9 +72,9 @@ export class RevenueSums {
 
   addOrder(order: SummedOrder): void {
     if (order.side !== "buy") return;
-    const quarter = this.#quarterOf(order);
-    quarter.totals.orders = plus(quarter.totals.orders, 1);
-    for (const line of order.lines) addUnits(quarter, line, line.quantity);
+    const quarter = this.#sumsForQuarterOf(order);
+    quarter.totals.orders = addExact(quarter.totals.orders, 1);
+    for (const line of order.lines) addSoldUnits(quarter, line, line.quantity);
     if (order.details === undefined) return;
     addPayment(this.#cashAt(order.at), order);
     if (order.details.adjustments === undefined) return;
@@ -85,41 +85,45 @@ export class RevenueSums {
       });
   }
 
-  /** Records one refund from `summedRefunds`, and subtracts the units that were returned or cancelled with it. */
+  /** Records one refund from `refundsForRevenue`, and subtracts the units that were returned or cancelled with it. */
   addRefund(state: OrderState, { kind, at, refundMinor, lines = [], breakdown }: SummedRefund): void {
     const { order } = state;
     if (order.side !== "buy") return;
     const cash = this.#cashAt(at);
-    cash.refundedMinor = plus(cash.refundedMinor, refundMinor);
+    cash.refundedMinor = addExact(cash.refundedMinor, refundMinor);
     for (const tax of breakdown?.taxes ?? [])
       this.taxes.add(Math.floor(at / quarterMs), tax, { collectedMinor: 0, refundedMinor: tax.amountMinor });
     for (const { line, quantity } of lines)
-      takeUnitsBack(this.#quarterOf(order), present(order.lines[line], "a returned line"), quantity);
+      subtractReturnedUnits(
+        this.#sumsForQuarterOf(order),
+        present(order.lines[line], "a returned line"),
+        quantity,
+      );
     if (kind !== "cancellation") return;
-    const quarter = this.#quarterOf(order);
+    const quarter = this.#sumsForQuarterOf(order);
     const remaining = remainingUnits(order, state);
-    quarter.totals.orders = plus(quarter.totals.orders, -1);
-    for (const [i, line] of order.lines.entries()) takeUnitsBack(quarter, line, remaining[i] ?? 0);
+    quarter.totals.orders = addExact(quarter.totals.orders, -1);
+    for (const [i, line] of order.lines.entries()) subtractReturnedUnits(quarter, line, remaining[i] ?? 0);
   }
 
   /** Adds an order with all its later changes. */
-  addState(state: OrderState): void {
+  addOrderWithHistory(state: OrderState): void {
     this.addOrder(state.order);
-    for (const refund of summedRefunds(state)) this.addRefund(state, refund);
+    for (const refund of refundsForRevenue(state)) this.addRefund(state, refund);
   }
 
   #cashAt(at: number): CashTotals {
     const quarter = Math.floor(at / quarterMs);
-    const cash = this.cash.get(quarter) ?? noCash();
+    const cash = this.cash.get(quarter) ?? zeroCashTotals();
     this.cash.set(quarter, cash);
     return cash;
   }
 
-  #quarterOf({ at }: SummedOrder): QuarterSums {
+  #sumsForQuarterOf({ at }: SummedOrder): QuarterSums {
     const quarter = Math.floor(at / quarterMs);
     let sums = this.quarters.get(quarter);
     if (sums === undefined) {
-      sums = { totals: noRevenue(), items: new ByteWriter(32) };
+      sums = { totals: zeroRevenueTotals(), items: new ByteWriter(32) };
       this.quarters.set(quarter, sums);
     }
     return sums;
@@ -128,15 +132,15 @@ export class RevenueSums {
 
 type Line = SummedOrder["lines"][number];
 
-function addUnits({ totals, items }: QuarterSums, { id, priceMinor }: Line, units: number): void {
-  totals.units = plus(totals.units, units);
-  totals.revenueMinor = plus(totals.revenueMinor, units * priceMinor);
+function addSoldUnits({ totals, items }: QuarterSums, { id, priceMinor }: Line, units: number): void {
+  totals.units = addExact(totals.units, units);
+  totals.revenueMinor = addExact(totals.revenueMinor, units * priceMinor);
   writeItemSum(items, id, units, units * priceMinor);
 }
 
-function takeUnitsBack(quarter: QuarterSums, line: Line, units: number): void {
+function subtractReturnedUnits(quarter: QuarterSums, line: Line, units: number): void {
   const { totals } = quarter;
-  addUnits(quarter, line, -units);
-  totals.returnedUnits = plus(totals.returnedUnits, units);
-  totals.returnedMinor = plus(totals.returnedMinor, units * line.priceMinor);
+  addSoldUnits(quarter, line, -units);
+  totals.returnedUnits = addExact(totals.returnedUnits, units);
+  totals.returnedMinor = addExact(totals.returnedMinor, units * line.priceMinor);
 }

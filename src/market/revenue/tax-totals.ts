@@ -10,18 +10,18 @@ import {
   varint,
 } from "../../lib/codec.ts";
 import { type TaxName, taxKey } from "../changes/payment-parts.ts";
-import { type ExactSum, exactSum, plus } from "./exact-sum.ts";
+import { addExact, type ExactSum, exactSum } from "./exact-sum.ts";
 
 export interface TaxTotals {
   readonly collectedMinor: ExactSum;
   readonly refundedMinor: ExactSum;
 }
 
-export const noTax: TaxTotals = { collectedMinor: 0, refundedMinor: 0 };
+export const zeroTaxTotals: TaxTotals = { collectedMinor: 0, refundedMinor: 0 };
 
-export const plusTax = (a: TaxTotals, b: TaxTotals): TaxTotals => ({
-  collectedMinor: plus(a.collectedMinor, b.collectedMinor),
-  refundedMinor: plus(a.refundedMinor, b.refundedMinor),
+export const addTaxTotals = (a: TaxTotals, b: TaxTotals): TaxTotals => ({
+  collectedMinor: addExact(a.collectedMinor, b.collectedMinor),
+  refundedMinor: addExact(a.refundedMinor, b.refundedMinor),
 });
 
 /** Maximum number of taxes that a report lists by name. A limit is needed because clients can send any label. */
@@ -52,7 +52,7 @@ export class TaxSums {
     const name = { ...(label && { label }), included };
     const key = taxKey(name);
     const tax = this.#taxes.get(key) ?? { name, periods: new Map<number, TaxTotals>() };
-    tax.periods.set(period, plusTax(tax.periods.get(period) ?? noTax, more));
+    tax.periods.set(period, addTaxTotals(tax.periods.get(period) ?? zeroTaxTotals, more));
     this.#taxes.set(key, tax);
   }
 
@@ -64,11 +64,11 @@ export class TaxSums {
   /**
    * Returns the taxes for a report, largest collected amount first. Those beyond `namedTaxesMax` are summed as `other`.
    */
-  reported(): readonly ReportedTax[] {
+  toReport(): readonly ReportedTax[] {
     const all = Array.from(this.#taxes, ([key, { name, periods }]) => {
       const listed = Array.from(periods, ([period, totals]) => ({ period, ...totals }));
       const tax = { ...name, periods: listed.sort((a, b) => a.period - b.period) };
-      return { key, tax, collected: Number(listed.reduce(plusTax, noTax).collectedMinor) };
+      return { key, tax, collected: Number(listed.reduce(addTaxTotals, zeroTaxTotals).collectedMinor) };
     })
       .sort((a, b) => b.collected - a.collected || (a.key < b.key ? -1 : 1))
       .map(({ tax }) => tax);
@@ -76,6 +76,6 @@ export class TaxSums {
     const others = new TaxSums();
     for (const { included, periods } of all.splice(namedTaxesMax))
       for (const totals of periods) others.add(totals.period, { included }, totals);
-    return [...all, ...others.reported().map((tax) => ({ ...tax, other: true as const }))];
+    return [...all, ...others.toReport().map((tax) => ({ ...tax, other: true as const }))];
   }
 }

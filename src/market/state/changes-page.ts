@@ -8,7 +8,7 @@ import { equalHash, type Hash128 } from "../../lib/hash128.ts";
 import { type ItemId, type OrderNumber, type Position, position } from "../../lib/units.ts";
 import { actorRecorded } from "../changes/actor.ts";
 import type { AnyChange, ChangeRow, JournalRow } from "../changes/change.ts";
-import { personalRow } from "../changes/erased-rows.ts";
+import { personalRowOf } from "../changes/erased-rows.ts";
 import { changesAsOf } from "../changes/order-changes.ts";
 import type { CancellationRow, OrderRow, OrderState } from "../tables/rows.ts";
 import { isSameCustomer } from "../values/customer-key.ts";
@@ -41,7 +41,7 @@ export interface ChangesPage {
 }
 
 /** A page ends once its encoded changes reach this size. */
-const pageBytes = 256 * 1024;
+const pageBytesMax = 256 * 1024;
 
 /** The three tables from which the change feed is merged, each ascending by position. */
 export interface ChangeSources {
@@ -76,7 +76,7 @@ export function sourcesOfOrder(
 /**
  * Builds one page of the change feed. `isTimeUp` is called after each row, and ends the page early if it returns true.
  */
-export function changesPage(
+export function buildChangesPage(
   schema: StateSchema,
   { after, through, item, customer, key, limit }: ChangesFilter,
   sources: ChangeSources,
@@ -93,16 +93,17 @@ export function changesPage(
     return { rows: page.finish(), next };
   };
   const matches = (change: AnyChange): boolean =>
-    (key === undefined || hasKey(schema, change, key)) &&
+    (key === undefined || changeHasKey(schema, change, key)) &&
     (customer === undefined ||
-      (change.kind !== "order-cancelled" && isSameCustomer(personalRow(schema, change)?.customer, customer)));
-  for (const row of merge(schema, sources)) {
+      (change.kind !== "order-cancelled" &&
+        isSameCustomer(personalRowOf(schema, change)?.customer, customer)));
+  for (const row of mergeByPosition(schema, sources)) {
     if (row.position > through) break;
     last = row.position;
     const ofItem =
       item === undefined
         ? row
-        : withActor(
+        : keepActor(
             row,
             filterRow(row, (change) => schema.movements(change).some(({ id }) => id === item)),
           );
@@ -112,12 +113,12 @@ export function changesPage(
       rows++;
       changes += Math.max(1, shown.changes.filter((change) => !isActor(change)).length);
     }
-    if (changes >= limit || body.length >= pageBytes || isTimeUp()) return finish(last);
+    if (changes >= limit || body.length >= pageBytesMax || isTimeUp()) return finish(last);
   }
   return finish(position(Math.max(after, through)));
 }
 
-export function hasKey(schema: StateSchema, change: AnyChange, key: Hash128): boolean {
+export function changeHasKey(schema: StateSchema, change: AnyChange, key: Hash128): boolean {
   const own = schema.kindOfChange(change).key?.(change);
   return own !== undefined && equalHash(own, key);
 }
@@ -129,7 +130,7 @@ function filterRow(row: ChangeRow, matches: (change: AnyChange) => boolean): Cha
 const isActor = ({ kind }: AnyChange): boolean => kind === actorRecorded.name;
 
 /** Adds the actor of the full `row` back to its filtered `part`, unless no change is left there. */
-function withActor(row: ChangeRow, part: ChangeRow): ChangeRow {
+function keepActor(row: ChangeRow, part: ChangeRow): ChangeRow {
   return part.changes.length === 0
     ? part
     : { ...part, changes: [...part.changes, ...row.changes.filter(isActor)] };
@@ -139,7 +140,7 @@ function withActor(row: ChangeRow, part: ChangeRow): ChangeRow {
  * Merges orders, cancellations and journal rows into one row per position. A position has at most one order or
  * cancellation, and at most one journal row.
  */
-function* merge(
+function* mergeByPosition(
   schema: StateSchema,
   { orders, cancellations, journal, orderOf }: ChangeSources,
 ): Iterable<ChangeRow> {

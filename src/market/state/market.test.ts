@@ -36,11 +36,11 @@ import { noStoredRows } from "./stored-rows.ts";
 
 const { hashEveryCommands, hashesKept } = rulesOf(latestRules);
 
-const commands = fc.array(someCommand, { minLength: 1, maxLength: 80 });
+const someCommands = fc.array(someCommand, { minLength: 1, maxLength: 80 });
 /** Random numbers of commands per log entry, for dividing a list of commands into entries. */
-const cuts = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 });
+const someEntrySizes = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 });
 
-function cut(list: readonly Command[], lengths: readonly number[]): Command[][] {
+function splitIntoEntries(list: readonly Command[], lengths: readonly number[]): Command[][] {
   const entries: Command[][] = [];
   for (let from = 0, i = 0; from < list.length; i++) {
     const length = lengths[i % lengths.length] ?? 1;
@@ -52,7 +52,7 @@ function cut(list: readonly Command[], lengths: readonly number[]): Command[][] 
 
 test("after its state is replaced with another market's, a market gives the same results as that market", () => {
   fc.assert(
-    fc.property(commands, commands, commands, (own, others, further) => {
+    fc.property(someCommands, someCommands, someCommands, (own, others, further) => {
       const replaced = openShop();
       replaced.run(own);
       const other = openShop();
@@ -67,9 +67,9 @@ test("after its state is replaced with another market's, a market gives the same
 
 test("after any commands, each item's free and held units equal its supply minus its net sales", () => {
   fc.assert(
-    fc.property(commands, cuts, (list, lengths) => {
+    fc.property(someCommands, someEntrySizes, (list, lengths) => {
       const shop = openShop();
-      for (const entry of cut(list, lengths)) shop.run(entry);
+      for (const entry of splitIntoEntries(list, lengths)) shop.run(entry);
       const traded = new Map<number, { net: number; volume: number }>();
       const cancelled = new Set(shop.cancellations.map(({ order }) => order));
       for (const row of shop.orders) {
@@ -102,15 +102,15 @@ test("after any commands, each item's free and held units equal its supply minus
 
 test("after any commands, the state hash equals the sum of the hashes of all rows written so far", () => {
   fc.assert(
-    fc.property(commands, cuts, (list, lengths) => {
+    fc.property(someCommands, someEntrySizes, (list, lengths) => {
       const shop = openShop();
-      for (const entry of cut(list, lengths)) {
+      for (const entry of splitIntoEntries(list, lengths)) {
         shop.run(entry);
         const state = marketState(shop.market);
         assert.equal(formatHash(state.counters.hash), shop.recomputedHash());
         assert.deepEqual(shop.lastRows?.counters, state.counters);
         assert.deepEqual([...shop.rowsOf(itemsTable).values()], state.items);
-        assert.equal(shop.sessionAnswers.size, state.sessionAnswers.length);
+        assert.equal(shop.repliesBySession.size, state.sessionAnswers.length);
       }
     }),
   );
@@ -121,14 +121,14 @@ test("how commands are grouped into log entries does not affect replies, state o
   const command = someCommand.filter(({ kind }) => kind !== "forget-customer");
   const many = fc.array(command, { minLength: 1, maxLength: 60 });
   fc.assert(
-    fc.property(many, cuts, (list, lengths) => {
+    fc.property(many, someEntrySizes, (list, lengths) => {
       // Prepend enough commands that a state hash is published in the middle of the list.
       const quiet = Array.from({ length: hashEveryCommands - 5 }, () => acknowledgement(0));
       const [whole, parts] = [openShop(), openShop()];
       whole.run(quiet);
       parts.run(quiet);
       const atOnce = whole.run(list).replies;
-      const inParts = cut(list, lengths).flatMap((entry) => parts.run(entry).replies);
+      const inParts = splitIntoEntries(list, lengths).flatMap((entry) => parts.run(entry).replies);
       assert.deepEqual(inParts, atOnce);
       assert.deepEqual(marketState(parts.market), marketState(whole.market));
       assert.deepEqual(parts.orders, whole.orders);
@@ -138,14 +138,15 @@ test("how commands are grouped into log entries does not affect replies, state o
 
 test("a market restored from a saved state gives the same results for later commands as the original", () => {
   fc.assert(
-    fc.property(commands, commands, cuts, (before, after, lengths) => {
+    fc.property(someCommands, someCommands, someEntrySizes, (before, after, lengths) => {
       const shop = openShop();
-      for (const entry of cut(before, lengths)) shop.run(entry);
+      for (const entry of splitIntoEntries(before, lengths)) shop.run(entry);
       const state = marketState(shop.market);
       const saved = structuredClone({ ...state, items: [...state.items].reverse() });
       const restored = restoreMarket(saved);
       const other = new Shop(restored, shop);
-      for (const entry of cut(after, lengths)) assert.deepEqual(other.run(entry), shop.run(entry));
+      for (const entry of splitIntoEntries(after, lengths))
+        assert.deepEqual(other.run(entry), shop.run(entry));
       assert.deepEqual(marketState(restored), marketState(shop.market));
     }),
   );
@@ -153,7 +154,7 @@ test("a market restored from a saved state gives the same results for later comm
 
 test("a log entry has the same effect after it is encoded and decoded", () => {
   fc.assert(
-    fc.property(commands, (list) => {
+    fc.property(someCommands, (list) => {
       const [plain, decoded] = [openShop(), openShop()];
       const batch = decodeBatch(encodeBatch(at, list.map(encodeCommand)));
       assert.deepEqual(decoded.run(batch.commands), plain.run(list));
@@ -163,10 +164,10 @@ test("a log entry has the same effect after it is encoded and decoded", () => {
 
 test("one request id never places two orders, however commands are repeated and grouped into entries", () => {
   fc.assert(
-    fc.property(commands, cuts, (list, lengths) => {
+    fc.property(someCommands, someEntrySizes, (list, lengths) => {
       const shop = openShop();
       const filled = new Set<string>();
-      for (const entry of cut([...list, ...list], lengths)) {
+      for (const entry of splitIntoEntries([...list, ...list], lengths)) {
         for (const [i, reply] of shop.run(entry).replies.entries()) {
           const command = entry[i];
           if (reply.kind !== "placed" || command?.kind !== "place") continue;

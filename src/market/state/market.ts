@@ -16,7 +16,7 @@ import { itemId, orderNumber, position, ticks } from "../../lib/units.ts";
 import type { MarketDefinition } from "../definition/definition.ts";
 import type { ItemReference } from "../items/item-reference.ts";
 import { type ItemFilter, selectItems } from "../items/item-search.ts";
-import { type Place, shownRow } from "../items/item-stock.ts";
+import { type LocationStock, withComponentStock } from "../items/item-stock.ts";
 import type { ItemTable, NamedItem } from "../items/item-table.ts";
 import {
   addToItemTable,
@@ -30,7 +30,7 @@ import type { ReadableRows } from "../tables/memory-table.ts";
 import { MemoryTable } from "../tables/memory-table.ts";
 import type { ItemRow, Mutable, SessionRow } from "../tables/rows.ts";
 import type { Table } from "../tables/table.ts";
-import { rowsIn, tablesWith } from "../tables/table.ts";
+import { rowsByTableName, rowsIn } from "../tables/table.ts";
 import type { Counters, PublishedHash } from "../values/counters.ts";
 import type { StoredReply } from "./reply.ts";
 import type { SessionAnswers } from "./session-answers.ts";
@@ -58,7 +58,7 @@ export interface Item extends NamedItem {
   readonly supplied: number;
   readonly writtenOff: number | undefined;
   readonly committed: number | undefined;
-  readonly places: readonly Place[] | undefined;
+  readonly places: readonly LocationStock[] | undefined;
   changed: Position;
   /** The item's immutable row, cached if it has been built since the last change. */
   row: ItemRow | undefined;
@@ -115,7 +115,7 @@ export interface Market extends ItemTable<Item> {
    * entries refer to it.
    */
   hashes: readonly PublishedHash[];
-  /** Local data that is not replicated (see `hintsOf`). */
+  /** Local data that is not replicated (see `localDataOf`). */
   readonly hints: Map<object, unknown>;
 }
 
@@ -144,7 +144,7 @@ export function createMarket(schema: StateSchema): Market {
  * queries write it and the leader's proposals read it, but commands must not. `create` builds the initial value, and
  * also identifies it.
  */
-export function hintsOf<T>({ hints }: Market, create: () => T): T {
+export function localDataOf<T>({ hints }: Market, create: () => T): T {
   if (!hints.has(create)) hints.set(create, create());
   return hints.get(create) as T;
 }
@@ -237,7 +237,8 @@ export function itemRow(item: Item): ItemRow {
 }
 
 /** Returns the item's current row as the API shows it, with a bundle's stock computed from its components. */
-export const shownItem = ({ items }: Market, item: Item): ItemRow => shownRow(items, itemRow(item));
+export const itemRowForApi = ({ items }: Market, item: Item): ItemRow =>
+  withComponentStock(items, itemRow(item));
 
 export function sessionRow(session: Session): SessionRow {
   return { session: session.id, below: session.below, open: session.open, tick: session.tick };
@@ -271,7 +272,7 @@ export function marketState(market: Market): MarketState {
     items: allItems(market),
     sessions: sessions.map(sessionRow),
     sessionAnswers: sessions.flatMap((session) => allAnswers(session.answers).map((held) => held.answer)),
-    ...tablesWith(market.schema.featureTables, (table) => rowsOf(market, table).all()),
+    ...rowsByTableName(market.schema.featureTables, (table) => rowsOf(market, table).all()),
     counters: counters(market),
   };
 }
@@ -304,13 +305,13 @@ export function replaceMarket(market: Market, state: MarketState): Market {
     const { session: id, below, open, tick } = row;
     market.sessions.set(id, { id, below, open, tick, answers: emptyAnswers(), inTransaction: false });
   }
-  for (const answer of state.sessionAnswers) restoreAnswer(market, answer);
+  for (const answer of state.sessionAnswers) restoreSessionReply(market, answer);
   for (const table of schema.featureTables)
     market.tables.set(table, new MemoryTable(table, rowsIn(state, table)));
   return market;
 }
 
-function restoreAnswer(market: Market, answer: StoredReply): void {
+function restoreSessionReply(market: Market, answer: StoredReply): void {
   const { id } = answer;
   assert(id.kind === "session", "a session's answer has a session's id");
   const session = present(market.sessions.get(id.session), `session ${id.session} of an answer`);

@@ -4,7 +4,7 @@
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import type { OrderRow } from "../tables/rows.ts";
-import { isSkipped, ordersBelow, skippedOrdersTable } from "../tables/skipped-orders.ts";
+import { countOrdersBelow, isSkipped, skippedOrdersTable } from "../tables/skipped-orders.ts";
 import { type Market, rowsOf } from "./market.ts";
 
 export const newOrderNumber = (market: Market): OrderNumber =>
@@ -14,7 +14,7 @@ export const hasOrder = (market: Market, number: number): boolean =>
   number < market.nextOrder && !isSkipped(rowsOf(market, skippedOrdersTable).all(), number);
 
 export const orderCount = (market: Market): number =>
-  ordersBelow(rowsOf(market, skippedOrdersTable).all(), market.nextOrder);
+  countOrdersBelow(rowsOf(market, skippedOrdersTable).all(), market.nextOrder);
 
 /** Returns the index of the first order with at least this number. `orders` must be sorted by number. */
 export const orderIndex = (orders: readonly OrderRow[], number: number): number =>

@@ -86,7 +86,7 @@ export function refusal<const Reason extends string, F extends AnyFields>(
 /**
  * Adds optional fields to a refusal that was already released, under a second code (see `extendedMember` in codec.ts).
  */
-export function laterRefusal<
+export function extendedRefusal<
   T extends AnyRefusal,
   F extends Readonly<Record<string, OptionalCodec<unknown>>>,
 >(kind: RefusalKind<T>, code: number, fields: F): RefusalKind<Flat<T & RecordOf<F>>> {
@@ -115,16 +115,16 @@ export interface StoredReply<Reply = AnyReply> {
   readonly outcome: Outcome<Reply>;
 }
 
-const plain = <const Kind extends string>(kind: Kind, code: number, text: string) =>
+const replyWithoutFields = <const Kind extends string>(kind: Kind, code: number, text: string) =>
   reply({ kind, code, fields: {}, remembered: "never", describe: () => text });
 
 export const plainReplies = [
   /** The request id was used before with a different body. */
-  plain("key-reused", 5, "refused, key used before with another body"),
+  replyWithoutFields("key-reused", 5, "refused, key used before with another body"),
   /** The session is unknown or the sequence was acknowledged, so it is no longer known whether the request was applied. */
-  plain("too-old", 6, "refused, no longer known"),
+  replyWithoutFields("too-old", 6, "refused, no longer known"),
   /** The reply for commands that have no reply of their own. */
-  plain("done", 8, "done"),
+  replyWithoutFields("done", 8, "done"),
 ] as const;
 
 export const sessionOpened = reply({
@@ -159,4 +159,4 @@ export interface Replayed<Reply = AnyReply> extends AnyReply {
 }
 
 /** The replies that the kernel gives without running the command. */
-export type Undecided = OneOf<typeof plainReplies> | Replayed;
+export type ReplyWithoutDecision = OneOf<typeof plainReplies> | Replayed;

@@ -5,7 +5,7 @@ import { position, sessionId, ticks } from "../../lib/units.ts";
 import type { HashedAnswer } from "./session-answers.ts";
 import { addAnswer, allAnswers, emptyAnswers, findAnswer, removeAnswer } from "./session-answers.ts";
 
-function held(sequence: number): HashedAnswer {
+function makeStoredReply(sequence: number): HashedAnswer {
   const reply = {
     kind: "refused",
     position: position(1),
@@ -35,7 +35,7 @@ test("a session's ring buffer of stored replies behaves like a map, for consecut
       for (const [adding, at] of list) {
         assert.equal(findAnswer(answers, at), model.get(at));
         if (adding && !model.has(at)) {
-          const one = held(at);
+          const one = makeStoredReply(at);
           addAnswer(answers, one);
           model.set(at, one);
         } else if (!adding) {

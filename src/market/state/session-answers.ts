@@ -44,22 +44,22 @@ export function findAnswer(answers: SessionAnswers, sequence: number): HashedAns
 
 /** Stores a reply. The session must not have one for this sequence number yet. */
 export function addAnswer(answers: SessionAnswers, entry: HashedAnswer): void {
-  if (answers.size * 2 >= answers.slots.length && answers.slots.length < slotsMax) grow(answers);
+  if (answers.size * 2 >= answers.slots.length && answers.slots.length < slotsMax) doubleCapacity(answers);
   answers.size++;
-  insert(answers, entry);
+  insertIntoRing(answers, entry);
 }
 
-function insert(answers: SessionAnswers, entry: HashedAnswer): void {
+function insertIntoRing(answers: SessionAnswers, entry: HashedAnswer): void {
   const slot = slotOf(answers, entry.sequence);
   if (answers.slots[slot] === undefined) answers.slots[slot] = entry;
   else answers.overflow.set(entry.sequence, entry);
 }
 
-function grow(answers: SessionAnswers): void {
+function doubleCapacity(answers: SessionAnswers): void {
   const all = allAnswers(answers);
   answers.slots = new Array<undefined>(answers.slots.length * 2).fill(undefined);
   answers.overflow.clear();
-  for (const held of all) insert(answers, held);
+  for (const held of all) insertIntoRing(answers, held);
 }
 
 /** Removes and returns the reply for a sequence number, or returns `undefined` if there is none. */

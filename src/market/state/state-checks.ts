@@ -2,12 +2,12 @@
 
 import type { Hash128 } from "../../lib/hash128.ts";
 import { HashSum } from "../../lib/hash128.ts";
-import { stockAt, stocksOf } from "../items/item-stock.ts";
+import { stockAt, stockByLocation } from "../items/item-stock.ts";
 import type { Rules } from "../rules.ts";
 import { KeyedRows } from "../tables/keyed-rows.ts";
 import type { ItemRow } from "../tables/rows.ts";
 import { itemsTable } from "../tables/rows.ts";
-import { ordersBelow, skippedOrdersTable } from "../tables/skipped-orders.ts";
+import { countOrdersBelow, skippedOrdersTable } from "../tables/skipped-orders.ts";
 import type { Table } from "../tables/table.ts";
 import { rowsIn } from "../tables/table.ts";
 import { UnitSums } from "../tables/unit-sums.ts";
@@ -41,7 +41,8 @@ export function heldUnitsProblem(schema: StateSchema, state: MarketState): strin
     if (held !== reserved.total(id))
       return `item ${id} has ${held} held units, but ${reserved.total(id)} are reserved`;
     const wrong =
-      item.places && stocksOf(item).find((place) => place.held !== reserved.at(id, place.location));
+      item.places &&
+      stockByLocation(item).find((place) => place.held !== reserved.atLocation(id, place.location));
     if (wrong)
       return `the held units of item ${id} at ${wrong.location} differ from what its holds reserve there`;
   }
@@ -70,7 +71,7 @@ export function hashOfRows(schema: StateSchema, state: Pick<MarketState, "sessio
 }
 
 export const ordersInState = (state: MarketState): number =>
-  ordersBelow(rowsIn(state, skippedOrdersTable), state.counters.nextOrder);
+  countOrdersBelow(rowsIn(state, skippedOrdersTable), state.counters.nextOrder);
 
 function counterProblem(state: MarketState, rules: Rules): string | undefined {
   const { position, ticks, hashes } = state.counters;

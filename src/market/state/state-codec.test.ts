@@ -14,16 +14,16 @@ import { encodeState, readState } from "./state-codec.ts";
 
 const { hashesKept } = rulesOf(latestRules);
 
-const commands = fc.array(someCommand, { minLength: 1, maxLength: 60 });
+const someCommands = fc.array(someCommand, { minLength: 1, maxLength: 60 });
 
 /** Encodes a state in parts of about `partBytes`, and concatenates them. */
-function encoded(state: MarketState, partBytes = 10_000): Uint8Array {
+function encodeWholeState(state: MarketState, partBytes = 10_000): Uint8Array {
   const joined = new ByteWriter();
   for (const part of encodeState(schema, state, partBytes)) joined.raw(part);
   return joined.finish();
 }
 
-function decoded(bytes: Uint8Array): MarketState {
+function decodeWholeState(bytes: Uint8Array): MarketState {
   const reader = new ByteReader(bytes);
   const state = readState(schema, reader);
   reader.end();
@@ -40,11 +40,11 @@ test("a market's state is the same after encoding and decoding", () => {
   let sessions = 0;
   let answers = 0;
   fc.assert(
-    fc.property(commands, (list) => {
+    fc.property(someCommands, (list) => {
       const state = stateAfter(list);
       sessions = Math.max(sessions, state.sessions.length);
       answers = Math.max(answers, state.sessionAnswers.length);
-      assert.deepEqual(decoded(encoded(state)), state);
+      assert.deepEqual(decodeWholeState(encodeWholeState(state)), state);
     }),
     { numRuns: 100 },
   );
@@ -55,9 +55,9 @@ test("a state encodes to the same bytes for any requested chunk size, and no chu
   const state = stateAfter(
     Array.from({ length: 50 }, (_, i) => order(inSession(i), "buy", named("Rope", 1))),
   );
-  const whole = encoded(state);
+  const whole = encodeWholeState(state);
   for (const partBytes of [1, 50, 500]) {
-    assert.deepEqual(encoded(state, partBytes), whole);
+    assert.deepEqual(encodeWholeState(state, partBytes), whole);
     // The first part contains the definition. The largest row here is far below 100 bytes.
     const [, ...parts] = encodeState(schema, state, partBytes);
     assert.ok(parts.length > 1);
@@ -67,10 +67,13 @@ test("a state encodes to the same bytes for any requested chunk size, and no chu
 
 test("a market restored from an encoded state gives the same replies to later commands as the original", () => {
   fc.assert(
-    fc.property(commands, commands, (before, after) => {
+    fc.property(someCommands, someCommands, (before, after) => {
       const shop = openShop();
       shop.run(before);
-      const twin = new Shop(restoreMarket(decoded(encoded(marketState(shop.market)))), shop);
+      const twin = new Shop(
+        restoreMarket(decodeWholeState(encodeWholeState(marketState(shop.market)))),
+        shop,
+      );
       assert.deepEqual(twin.run(after).replies, shop.run(after).replies);
       assert.deepEqual(marketState(twin.market), marketState(shop.market));
     }),
@@ -80,18 +83,18 @@ test("a market restored from an encoded state gives the same replies to later co
 test("an encoded state keeps the most recently published state hashes", () => {
   const state = stateAfter(Array.from({ length: 1_024 * (hashesKept + 2) }, () => tick));
   assert.equal(state.counters.hashes.length, hashesKept);
-  assert.deepEqual(decoded(encoded(state)).counters.hashes, state.counters.hashes);
+  assert.deepEqual(decodeWholeState(encodeWholeState(state)).counters.hashes, state.counters.hashes);
 });
 
 test("an encoded state that is truncated or has a flipped bit either throws DecodeError or can be restored", () => {
   fc.assert(
-    fc.property(commands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
-      const bytes = encoded(stateAfter(list));
-      assert.throws(() => decoded(bytes.subarray(0, where % bytes.length)), DecodeError);
+    fc.property(someCommands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
+      const bytes = encodeWholeState(stateAfter(list));
+      assert.throws(() => decodeWholeState(bytes.subarray(0, where % bytes.length)), DecodeError);
       bytes[where % bytes.length] = (bytes[where % bytes.length] ?? 0) ^ (1 << bit);
       let state: MarketState;
       try {
-        state = decoded(bytes);
+        state = decodeWholeState(bytes);
       } catch (error) {
         assert.ok(error instanceof DecodeError, String(error));
         return;
@@ -102,26 +105,26 @@ test("an encoded state that is truncated or has a flipped bit either throws Deco
   );
 });
 
-const good = stateAfter([
+const validState = stateAfter([
   order(inSession(0), "buy", named("Lamp", 1)),
   order(inSession(1), "buy", named("Rope", 1)),
 ]);
-const [lamp, rope] = good.items;
-const [session] = good.sessions;
-const [first] = good.sessionAnswers;
+const [lamp, rope] = validState.items;
+const [session] = validState.sessions;
+const [first] = validState.sessionAnswers;
 assert.ok(lamp !== undefined && rope !== undefined && session !== undefined && first !== undefined);
 
-const damaged: Readonly<Record<string, Partial<MarketState>>> = {
-  "a missing item": { items: good.items.slice(1) },
-  "a duplicate item": { items: good.items.map((item) => (item.id === 2 ? lamp : item)) },
+const inconsistentStates: Readonly<Record<string, Partial<MarketState>>> = {
+  "a missing item": { items: validState.items.slice(1) },
+  "a duplicate item": { items: validState.items.map((item) => (item.id === 2 ? lamp : item)) },
   "an item id above the number of items": {
-    items: good.items.map((item) => (item.id === 2 ? { ...item, id: itemId(9) } : item)),
+    items: validState.items.map((item) => (item.id === 2 ? { ...item, id: itemId(9) } : item)),
   },
   "two items with the same name": {
-    items: good.items.map((item) => (item.id === 2 ? { ...item, name: "LAMP" } : item)),
+    items: validState.items.map((item) => (item.id === 2 ? { ...item, name: "LAMP" } : item)),
   },
   "an item changed after the state's position": {
-    items: good.items.map((item) => (item.id === 2 ? { ...item, changed: position(999) } : item)),
+    items: validState.items.map((item) => (item.id === 2 ? { ...item, changed: position(999) } : item)),
   },
   "a duplicate session": { sessions: [session, session] },
   "a stored reply of an unknown session": { sessions: [] },
@@ -132,20 +135,20 @@ const damaged: Readonly<Record<string, Partial<MarketState>>> = {
   "an open sequence at the acknowledged bound": { sessions: [{ ...session, below: 2, open: [2] }] },
   "open sequences that do not ascend": { sessions: [{ ...session, below: 5, open: [3, 3] }] },
   "a session opened after the state's position": {
-    sessions: [session, { ...session, session: sessionId(good.counters.position + 1) }],
+    sessions: [session, { ...session, session: sessionId(validState.counters.position + 1) }],
   },
   "the largest safe integer as its position": {
-    counters: { ...good.counters, position: position(Number.MAX_SAFE_INTEGER) },
+    counters: { ...validState.counters, position: position(Number.MAX_SAFE_INTEGER) },
   },
   "hashes that do not ascend": {
     counters: {
-      ...good.counters,
+      ...validState.counters,
       hashes: [2, 2].map((at) => ({ position: position(at), hash: [0, 0, 0, 0] as const })),
     },
   },
   "more hashes than are kept": {
     counters: {
-      ...good.counters,
+      ...validState.counters,
       position: position(100),
       hashes: Array.from({ length: hashesKept + 1 }, (_, i) => ({
         position: position(i + 1),
@@ -154,8 +157,8 @@ const damaged: Readonly<Record<string, Partial<MarketState>>> = {
     },
   },
 };
-for (const [what, change] of Object.entries(damaged)) {
+for (const [what, change] of Object.entries(inconsistentStates)) {
   test(`decoding a state with ${what} throws DecodeError`, () => {
-    assert.throws(() => decoded(encoded({ ...good, ...change })), DecodeError);
+    assert.throws(() => decodeWholeState(encodeWholeState({ ...validState, ...change })), DecodeError);
   });
 }

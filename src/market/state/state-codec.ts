@@ -7,7 +7,7 @@ import { ticks } from "../../lib/units.ts";
 import { marketDefinition } from "../definition/definition-codec.ts";
 import { itemsTable, sessionsTable } from "../tables/rows.ts";
 import type { Table } from "../tables/table.ts";
-import { rowsIn, tablesWith } from "../tables/table.ts";
+import { rowsByTableName, rowsIn } from "../tables/table.ts";
 import { hash, rulesVersion } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import type { MarketState } from "./state.ts";
@@ -25,12 +25,12 @@ const positionMax = 2 ** 52;
  * rules version needs, so that older releases can read it: under rules version 1 it omits the rules version, and from
  * version 4 it includes the market's time. Unknown formats are refused.
  */
-const stateVersions = { firstRules: 2, withRules: 3, withTime: 4 } as const;
+const stateFormatVersions = { firstRules: 2, withRules: 3, withTime: 4 } as const;
 
-const rulesInForce = ({ latestRules }: StateSchema) =>
+const rulesVersionCodec = ({ latestRules }: StateSchema) =>
   record("rules", { rules: rulesVersion(2, latestRules), earlierKeysUntil: varint<Ticks>() });
 
-const otherCounters = record("counters", {
+const countersCodec = record("counters", {
   position: integer<Position>(0, positionMax, "a position"),
   ticks: varint<Ticks>(),
   nextOrder: varint<OrderNumber>(),
@@ -45,7 +45,7 @@ const otherCounters = record("counters", {
 });
 
 /** Returns the tables that an encoded state has under this rules version, in the order in which they are written. */
-function listsOf(
+function encodedTablesOf(
   { featureTables, answer }: StateSchema,
   rules: number,
 ): readonly Pick<Table, "name" | "row">[] {
@@ -64,14 +64,14 @@ export function* encodeState(
 ): Generator<Uint8Array, void> {
   const writer = new ByteWriter(partBytes + 1_024);
   const { counters } = state;
-  const { firstRules, withRules, withTime } = stateVersions;
+  const { firstRules, withRules, withTime } = stateFormatVersions;
   const hasTime = schema.rulesOf(counters.rules).keepsJournal;
   writer.u8(counters.rules === 1 ? firstRules : hasTime ? withTime : withRules);
-  if (counters.rules !== 1) rulesInForce(schema).write(writer, counters);
+  if (counters.rules !== 1) rulesVersionCodec(schema).write(writer, counters);
   if (hasTime) writer.varint(counters.time);
   marketDefinition.write(writer, state.definition);
-  otherCounters.write(writer, counters);
-  for (const table of listsOf(schema, counters.rules)) {
+  countersCodec.write(writer, counters);
+  for (const table of encodedTablesOf(schema, counters.rules)) {
     const rows = rowsIn(state, table);
     writer.varint(rows.length);
     for (const row of rows) {
@@ -88,20 +88,22 @@ export function* encodeState(
  */
 export function readState(schema: StateSchema, reader: ByteReader): MarketState {
   const version = reader.u8();
-  const { firstRules, withTime } = stateVersions;
+  const { firstRules, withTime } = stateFormatVersions;
   if (version < firstRules || version > withTime) {
     throw new DecodeError(`unknown state version ${version}; expected ${firstRules} to ${withTime}`);
   }
   const rules =
-    version === firstRules ? { rules: 1, earlierKeysUntil: ticks(0) } : rulesInForce(schema).read(reader);
+    version === firstRules
+      ? { rules: 1, earlierKeysUntil: ticks(0) }
+      : rulesVersionCodec(schema).read(reader);
   const time = version === withTime ? reader.varint() : 0;
   const definition = marketDefinition.read(reader);
-  const counters = { ...otherCounters.read(reader), ...rules, time };
+  const counters = { ...countersCodec.read(reader), ...rules, time };
   const state = {
     definition,
     counters,
-    ...tablesWith(schema.featureTables, () => []),
-    ...tablesWith(listsOf(schema, counters.rules), ({ row }) => list(row).read(reader)),
+    ...rowsByTableName(schema.featureTables, () => []),
+    ...rowsByTableName(encodedTablesOf(schema, counters.rules), ({ row }) => list(row).read(reader)),
   } as MarketState;
   const problem = stateProblem(schema, state);
   if (problem !== undefined) throw new DecodeError(problem);

@@ -6,7 +6,7 @@ import type { MarketDefinition } from "../definition/definition.ts";
 import type { TableChanges } from "../tables/keyed-rows.ts";
 import type { CancellationRow, ItemRow, OrderRow, SessionRow } from "../tables/rows.ts";
 import type { Table } from "../tables/table.ts";
-import { tablesWith } from "../tables/table.ts";
+import { rowsByTableName } from "../tables/table.ts";
 import type { Counters } from "../values/counters.ts";
 import type { StoredReply } from "./reply.ts";
 
@@ -43,9 +43,9 @@ export interface MarketState {
 }
 
 /** Builds a state's table fields, by calling `rowsOf` for each declared table. */
-export function allTablesWith(
+export function buildTableFields(
   { tables }: { readonly tables: readonly Table[] },
   rowsOf: (table: Table) => Iterable<unknown>,
 ): Pick<MarketState, "items" | "sessions"> {
-  return tablesWith(tables, rowsOf) as Pick<MarketState, "items" | "sessions">;
+  return rowsByTableName(tables, rowsOf) as Pick<MarketState, "items" | "sessions">;
 }

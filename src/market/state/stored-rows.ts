@@ -7,11 +7,16 @@ import type { Hash128 } from "../../lib/hash128.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { JournalRow } from "../changes/change.ts";
 import type { PersonalFields } from "../changes/erased-rows.ts";
-import { erasuresIn, journalWithout, withErasedEvents, withoutCustomer } from "../changes/erased-rows.ts";
-import { eventsIn } from "../changes/event-changes.ts";
+import {
+  eraseFromJournalRow,
+  erasuresIn,
+  withErasedEvents,
+  withoutCustomer,
+} from "../changes/erased-rows.ts";
+import { orderEventsIn } from "../changes/event-changes.ts";
 import { returnsIn, withLaterChanges } from "../changes/order-changes.ts";
 import type { OrderState } from "../tables/rows.ts";
-import { KeyAnswers } from "./key-answers.ts";
+import { RepliesByKey } from "./replies-by-key.ts";
 import type { StoredReply } from "./reply.ts";
 import type { RowChanges } from "./state.ts";
 
@@ -55,21 +60,21 @@ export const noStoredRows: StoredRows = {
 /** An in-memory copy of stored rows, for applying several entries without asking the store in between. */
 export class StoredRowCache implements StoredRows {
   readonly #schema: PersonalFields;
-  readonly #orderNumbers: ReadonlySet<OrderNumber> | undefined;
-  readonly #positions: ReadonlySet<Position> | undefined;
-  readonly #answers = new KeyAnswers();
+  readonly #neededOrderNumbers: ReadonlySet<OrderNumber> | undefined;
+  readonly #neededPositions: ReadonlySet<Position> | undefined;
+  readonly #repliesByKey = new RepliesByKey();
   readonly #orders = new Map<OrderNumber, OrderState>();
   readonly #journal = new Map<Position, JournalRow>();
 
   /** If `needed` is given, the cache keeps only those orders and journal rows. Otherwise it keeps all. */
   constructor(schema: PersonalFields, needed?: NeededRows) {
     this.#schema = schema;
-    this.#orderNumbers = needed?.orders;
-    this.#positions = needed?.journal;
+    this.#neededOrderNumbers = needed?.orders;
+    this.#neededPositions = needed?.journal;
   }
 
   answer(key: Hash128): StoredReply | undefined {
-    return this.#answers.get(key);
+    return this.#repliesByKey.get(key);
   }
 
   order(number: OrderNumber): OrderState | undefined {
@@ -85,7 +90,7 @@ export class StoredRowCache implements StoredRows {
   }
 
   rememberAnswer(answer: StoredReply): void {
-    this.#answers.add(answer);
+    this.#repliesByKey.add(answer);
   }
 
   rememberOrder(state: OrderState): void {
@@ -100,27 +105,27 @@ export class StoredRowCache implements StoredRows {
     journal,
   }: Pick<RowChanges, "answers" | "orders" | "cancellations" | "journal">): void {
     for (const answer of answers) this.rememberAnswer(answer);
-    this.#erase(journal);
-    if (this.#positions?.size !== 0)
+    this.#applyErasures(journal);
+    if (this.#neededPositions?.size !== 0)
       for (const row of journal)
-        if (this.#positions?.has(row.position) !== false) this.rememberJournalRow(row);
-    if (this.#orderNumbers?.size === 0) return;
+        if (this.#neededPositions?.has(row.position) !== false) this.rememberJournalRow(row);
+    if (this.#neededOrderNumbers?.size === 0) return;
     for (const order of orders) {
-      if (this.#orderNumbers?.has(order.number) !== false)
+      if (this.#neededOrderNumbers?.has(order.number) !== false)
         this.rememberOrder({ order, cancellation: undefined });
     }
     for (const cancellation of cancellations) {
       const known = this.#orders.get(cancellation.order);
       if (known !== undefined) this.rememberOrder({ ...known, cancellation });
     }
-    for (const row of [...returnsIn(journal), ...eventsIn(journal)]) {
+    for (const row of [...returnsIn(journal), ...orderEventsIn(journal)]) {
       const known = this.#orders.get(row.order);
       if (known !== undefined)
         this.rememberOrder(withLaterChanges(known, "kind" in row ? { events: [row] } : { returns: [row] }));
     }
   }
 
-  #erase(journal: readonly JournalRow[]): void {
+  #applyErasures(journal: readonly JournalRow[]): void {
     for (const { orders, rows, changes } of erasuresIn(journal)) {
       for (const number of orders) {
         const known = this.#orders.get(number);
@@ -130,7 +135,7 @@ export class StoredRowCache implements StoredRows {
       for (const known of this.#orders.values()) this.rememberOrder(withErasedEvents(known, erased));
       for (const position of changes) {
         const known = this.#journal.get(position);
-        if (known !== undefined) this.rememberJournalRow(journalWithout(this.#schema, known, rows));
+        if (known !== undefined) this.rememberJournalRow(eraseFromJournalRow(this.#schema, known, rows));
       }
     }
   }

@@ -19,10 +19,10 @@ import type { OrderEvent, RecordedEvent } from "../tables/order-events.ts";
 import type { CancellationRow, ItemRow, Mutable, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
 import { cancellationHash, itemsTable, orderHash, sessionsTable } from "../tables/rows.ts";
 import type { Table } from "../tables/table.ts";
-import { KeyAnswers } from "./key-answers.ts";
 import type { Item, Market, Session } from "./market.ts";
 import { counters, itemRow, memoryTable, sessionRow } from "./market.ts";
 import { findOrder, hasOrder } from "./order-numbers.ts";
+import { RepliesByKey } from "./replies-by-key.ts";
 import type { StoredReply } from "./reply.ts";
 import { addAnswer, allAnswers, removeAnswer } from "./session-answers.ts";
 import type { RowChanges } from "./state.ts";
@@ -62,7 +62,7 @@ export interface Transaction {
   readonly movements: StockMovement[];
   readonly answers: StoredReply[];
   /** The replies that this transaction has stored under idempotency keys. The store does not have them yet. */
-  keyAnswers: KeyAnswers | undefined;
+  keyAnswers: RepliesByKey | undefined;
   readonly forgotten: { readonly session: SessionId; readonly sequence: number }[];
   /** The stored replies that this transaction both created and deleted. They are left out of its row changes. */
   readonly shortLived: Set<StoredReply>;
@@ -122,7 +122,7 @@ export function recordOrder(transaction: Transaction, order: OrderRow): void {
 }
 
 /** The order's current state, including changes by this transaction. `undefined` if there is no such order. */
-export function orderState(transaction: Transaction, number: OrderNumber): OrderState | undefined {
+export function loadOrderState(transaction: Transaction, number: OrderNumber): OrderState | undefined {
   const { market, orders, cancellations, stored } = transaction;
   if (!hasOrder(market, number)) return undefined;
   const own = findOrder(orders, number);
@@ -141,7 +141,7 @@ export function orderState(transaction: Transaction, number: OrderNumber): Order
 }
 
 /** Returns a journal row from before the transaction, with any erasures by this transaction applied. */
-export function journalRow(
+export function loadJournalRow(
   { stored, erasedChanges }: Transaction,
   position: Position,
 ): JournalRow | undefined {
@@ -233,7 +233,7 @@ export function recordSessionChange(transaction: Transaction, session: Session):
   transaction.sessions.push(session);
 }
 
-export function rememberInSession(
+export function storeSessionReply(
   transaction: Transaction,
   session: Session,
   sequence: number,
@@ -246,7 +246,7 @@ export function rememberInSession(
 }
 
 /** Deletes the stored reply for a sequence number, if there is one, from the session and from the state hash. */
-export function forgetInSession(transaction: Transaction, session: Session, sequence: number): void {
+export function deleteSessionReply(transaction: Transaction, session: Session, sequence: number): void {
   const held = removeAnswer(session.answers, sequence);
   if (held === undefined) return;
   transaction.market.stateHash.subtract(held.hash);
@@ -255,23 +255,23 @@ export function forgetInSession(transaction: Transaction, session: Session, sequ
 }
 
 /** Stores the reply to a request that has an idempotency key. */
-export function rememberKey(transaction: Transaction, answer: StoredReply): void {
+export function storeKeyedReply(transaction: Transaction, answer: StoredReply): void {
   const { id } = answer;
   assert(id.kind === "key", "a reply that is stored by idempotency key must have a key");
   transaction.answers.push(answer);
   transaction.market.stateHash.add(transaction.market.schema.answerHash(answer));
-  transaction.keyAnswers ??= new KeyAnswers();
+  transaction.keyAnswers ??= new RepliesByKey();
   transaction.keyAnswers.add(answer);
 }
 
 /** Returns the newest reply for an idempotency key: from this transaction if it has one, otherwise from the store. */
-export function findKeyAnswer(transaction: Transaction, key: Hash128): StoredReply | undefined {
+export function findKeyedReply(transaction: Transaction, key: Hash128): StoredReply | undefined {
   return transaction.keyAnswers?.get(key) ?? transaction.stored.answer(key);
 }
 
 /** Removes a session and all its stored replies. */
 export function closeSession(transaction: Transaction, session: Session): void {
-  for (const { sequence } of allAnswers(session.answers)) forgetInSession(transaction, session, sequence);
+  for (const { sequence } of allAnswers(session.answers)) deleteSessionReply(transaction, session, sequence);
   transaction.market.sessions.delete(session.id);
   transaction.tables.remove(sessionsTable, [session.id]);
 }

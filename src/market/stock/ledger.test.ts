@@ -7,10 +7,10 @@ import { readChangeRow, schema } from "../../app/schema.ts";
 import { ByteReader } from "../../lib/bytes.ts";
 import { position } from "../../lib/units.ts";
 import type { StockMovement } from "../items/item-stock.ts";
-import { changesPage } from "../state/changes-page.ts";
+import { buildChangesPage } from "../state/changes-page.ts";
 
 /** Sums the movements by item, and leaves out sums of zero. */
-function net(movements: readonly StockMovement[]): readonly string[] {
+function netMovementsByItem(movements: readonly StockMovement[]): readonly string[] {
   const sums = Array.from(
     Map.groupBy(movements, ({ id }) => id),
     ([id, own]) => {
@@ -29,9 +29,13 @@ test("for every command, the stock movements in the change feed equal those that
         const { rows, movements } = shop.run([command]);
         const orderOf = ({ order }: { order: number }) => shop.orderState(order);
         const filter = { after: position(0), through: shop.market.position, limit: 1_000 };
-        const page = new ByteReader(changesPage(schema, filter, { ...rows, orderOf }, () => false).rows);
+        const page = new ByteReader(buildChangesPage(schema, filter, { ...rows, orderOf }, () => false).rows);
         const changes = page.varint() === 0 ? [] : readChangeRow(page).changes;
-        assert.deepEqual(net(changes.flatMap(schema.movements)), net(movements), command.kind);
+        assert.deepEqual(
+          netMovementsByItem(changes.flatMap(schema.movements)),
+          netMovementsByItem(movements),
+          command.kind,
+        );
         const declared = [
           schema.kindOf(command),
           ...schema.onStockReleased,

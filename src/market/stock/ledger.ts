@@ -6,8 +6,8 @@
 import { assert, present } from "../../lib/assert.ts";
 import { itemId } from "../../lib/units.ts";
 import type { ItemDefinition } from "../definition/definition.ts";
-import { defaultLocation, type Place, stockAt } from "../items/item-stock.ts";
-import { changedTerms } from "../items/item-terms.ts";
+import { defaultLocation, type LocationStock, stockAt } from "../items/item-stock.ts";
+import { applyTermsChange } from "../items/item-terms.ts";
 import type { Item, Market } from "../state/market.ts";
 import { insertItem, itemWithId } from "../state/market.ts";
 import type { OneOf } from "../state/reply.ts";
@@ -15,7 +15,7 @@ import type { Transaction } from "../state/transaction.ts";
 import { recordItemChange } from "../state/transaction.ts";
 import { isPlainLine, type LinePart, type OrderLine, partsOf } from "../tables/order-line.ts";
 import type { Mutable } from "../tables/rows.ts";
-import { changeLinks, joinProduct, setUses } from "./link-items.ts";
+import { changeLinks, joinProduct, setComponents } from "./link-items.ts";
 import { findLocation, type Location } from "./locations.ts";
 import type { stockRefusals } from "./stock-refusals.ts";
 
@@ -25,7 +25,7 @@ import type { stockRefusals } from "./stock-refusals.ts";
  */
 export type Account = "supply" | "free" | "held" | "customers";
 
-const net = (account: Account, from: Account, to: Account, units: number): number =>
+const netChangeOf = (account: Account, from: Account, to: Account, units: number): number =>
   (to === account ? units : 0) - (from === account ? units : 0);
 
 /**
@@ -43,13 +43,13 @@ export function moveUnits(
 ): void {
   if (units === 0) return;
   const { id } = item;
-  const quantity = net("free", from, to, units);
-  const held = net("held", from, to, units);
-  const supplied = -net("supply", from, to, units);
+  const quantity = netChangeOf("free", from, to, units);
+  const held = netChangeOf("held", from, to, units);
+  const supplied = -netChangeOf("supply", from, to, units);
   const place =
     location === defaultLocation
       ? undefined
-      : changePlace(transaction.market, item, location, { quantity, held, supplied });
+      : changeLocationStock(transaction.market, item, location, { quantity, held, supplied });
   if (place?.isAside) transaction.movements.push({ id, quantity: 0, held: 0, location, aside: quantity });
   else {
     const counters: Mutable<Item> = item;
@@ -139,12 +139,12 @@ export function displaceUnits(
  * Applies a change to an item's stock at one location, and returns the new stock there. The `places` array is replaced,
  * never modified, because earlier rows of the item share it.
  */
-function changePlace(
+function changeLocationStock(
   market: Market,
   item: Mutable<Item>,
   location: string,
-  change: Omit<Place, "location" | "isAside">,
-): Place {
+  change: Omit<LocationStock, "location" | "isAside">,
+): LocationStock {
   const { places = [] } = item;
   const before = stockAt(item, location);
   const locationOf = (name: string): Location => present(findLocation(market, name), "a place's location");
@@ -202,13 +202,13 @@ export function createItem(transaction: Transaction, definition: ItemDefinition)
   const { market } = transaction;
   const { items, position } = market;
   const { terms: given, quantity, product, uses, hasNoStock, stocks = [], ...texts } = definition;
-  const terms = given && changedTerms(undefined, given, position);
+  const terms = given && applyTermsChange(undefined, given, position);
   const empty = { id: itemId(items.length + 1), quantity: 0, volume: 0, supplied: 0, changed: position };
   const item = insertItem(market, { ...texts, ...empty, ...(terms && { terms }) });
   // The state hash does not include the new item yet.
   item.hash = [0, 0, 0, 0];
   if (product !== undefined) joinProduct(market, item, product);
-  if (uses !== undefined) setUses(market, item, uses);
+  if (uses !== undefined) setComponents(market, item, uses);
   if (hasNoStock) changeLinks(market, item, { hasNoStock });
   recordItemChange(transaction, item);
   moveUnits(transaction, item, "supply", "free", quantity);
@@ -230,7 +230,7 @@ export function maxStock(market: Market): number {
  * Checks whether the item's stock at the location `default` can change by `units`, which is negative for a removal.
  * Returns a refusal, or `undefined` if it can. `line` is the index of the order line that causes the change, if any.
  */
-export function stockRefusal(
+export function checkDefaultStockChange(
   market: Market,
   item: Item,
   units: number,

@@ -4,7 +4,7 @@
  */
 import type { ItemLinks, ProductRequest, UsesRequest } from "../items/item-links.ts";
 import { setLinks, variantsOf } from "../items/item-table.ts";
-import { changedTerms, type StoredTerms } from "../items/item-terms.ts";
+import { applyTermsChange, type StoredTerms } from "../items/item-terms.ts";
 import { type Item, type Market, resolveItem } from "../state/market.ts";
 
 /** Updates an item's product or components. A field that is set to `undefined` is removed. */
@@ -31,7 +31,7 @@ export function joinProduct(market: Market, item: Item, request: ProductRequest)
   const { name, terms: given } = siblings[0]?.links?.product ?? request;
   const { countedSince, ...shared }: StoredTerms = given ?? {};
   const isCounted = countedSince !== undefined && market.rules.countsAllVariants;
-  const terms = changedTerms(
+  const terms = applyTermsChange(
     isCounted ? { countedSince: market.position } : undefined,
     shared,
     market.position,
@@ -40,7 +40,7 @@ export function joinProduct(market: Market, item: Item, request: ProductRequest)
 }
 
 /** Sets the item's components. With an empty list, the item has its own stock again. */
-export function setUses(market: Market, item: Item, request: UsesRequest): void {
+export function setComponents(market: Market, item: Item, request: UsesRequest): void {
   const uses = request.flatMap(({ item: reference, units }) => {
     const id = resolveItem(market, reference)?.id;
     return id === undefined ? [] : [{ id, units }];

@@ -70,7 +70,7 @@ export function createLocation(transaction: Transaction, { name, sells }: Omit<L
  * Whether the market has bundles or extra locations, so that one order line may take from several stocks
  * (order-line.ts).
  */
-export const hasParts = (market: Market): boolean =>
+export const hasBundlesOrLocations = (market: Market): boolean =>
   market.users.size > 0 || rowsOf(market, locationsTable).size > 0;
 
 /** The movement that adds `units` to an item's stock at a location. */

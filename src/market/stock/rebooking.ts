@@ -6,13 +6,13 @@
  */
 import { list, optional, record, signed } from "../../lib/codec.ts";
 import { change } from "../changes/change.ts";
-import { locationName, onHand, type StockMovement, stockAt, stocksOf } from "../items/item-stock.ts";
+import { locationName, onHand, type StockMovement, stockAt, stockByLocation } from "../items/item-stock.ts";
 import { type Item, itemWithId } from "../state/market.ts";
 import { recordChange, type Transaction } from "../state/transaction.ts";
 import { existingItemId } from "../values/field-codecs.ts";
 import { displaceUnits, moveUnits } from "./ledger.ts";
 
-const movement = record("rebooked units", {
+const rebookedMovement = record("rebooked units", {
   id: existingItemId,
   quantity: signed(1),
   location: optional(2, locationName),
@@ -23,7 +23,7 @@ const movement = record("rebooked units", {
 export const unitsRebooked = change({
   kind: "units-rebooked",
   code: 247,
-  fields: { moved: list(movement, 1) },
+  fields: { moved: list(rebookedMovement, 1) },
   personal: undefined,
   movements: ({ moved }) => moved.map((units) => ({ ...units, held: 0 })),
   show: () => ({ number: 0 }),
@@ -47,7 +47,7 @@ function rebookBetween(transaction: Transaction, item: Item, short: string, surp
 }
 
 function rebookItem(transaction: Transaction, item: Item): void {
-  const stocks = stocksOf(item);
+  const stocks = stockByLocation(item);
   const surpluses = stocks.filter(({ displaced = 0 }) => displaced > 0);
   for (const stock of stocks)
     if (onHand(stock) < 0 || ((stock.displaced ?? 0) < 0 && stock.quantity > 0))

@@ -1,14 +1,14 @@
 /** The refusals about items and stock that several features share. */
 import { type Codec, constant, integer, type OptionalCodec, optional, varint } from "../../lib/codec.ts";
 import { locationName, perLocation } from "../items/item-stock.ts";
-import { laterRefusal, refusal } from "../state/reply.ts";
+import { extendedRefusal, refusal } from "../state/reply.ts";
 import { existingItemId, itemName, text } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 
 const lineNumber = integer(0, requestLimits.linesPerOrder, "a line");
 
 /** The index, from 0, of the order line that caused a refusal. It is absent if an item edit was refused. */
-const line: OptionalCodec<number> = {
+const refusedLineIndex: OptionalCodec<number> = {
   isOptional: true,
   write: (writer, index) => writer.varint(index === undefined ? 0 : index + 1),
   read(reader) {
@@ -33,11 +33,11 @@ export const productRefusalFields = { product: optional(1, text("a product")) };
 export const describeShortage = (short: { name: string; requested: number; available: number }): string =>
   `${short.requested} ${short.name} asked, ${short.available} available`;
 
-const shortage = laterRefusal(
+const insufficientStock = extendedRefusal(
   refusal(
     "insufficient-stock",
     2,
-    { line, ...itemRefusalFields, ...quantityRefusalFields },
+    { line: refusedLineIndex, ...itemRefusalFields, ...quantityRefusalFields },
     describeShortage,
   ),
   50,
@@ -54,12 +54,12 @@ const shortage = laterRefusal(
 );
 
 export const stockRefusals = [
-  shortage,
-  laterRefusal(
+  insufficientStock,
+  extendedRefusal(
     refusal(
       "max-quantity-exceeded",
       3,
-      { line, ...itemRefusalFields, ...quantityRefusalFields },
+      { line: refusedLineIndex, ...itemRefusalFields, ...quantityRefusalFields },
       describeShortage,
     ),
     59,
@@ -75,15 +75,25 @@ export const unknownLocation = refusal(
 );
 
 /** Refuses to add or remove units of a bundle that has no stock of its own. */
-export const noOwnStock = refusal("no-own-stock", 52, { line, ...itemRefusalFields }, ({ name }) => name);
+export const noOwnStock = refusal(
+  "no-own-stock",
+  52,
+  { line: refusedLineIndex, ...itemRefusalFields },
+  ({ name }) => name,
+);
 
-export const unknownItem = refusal("item-not-found", 1, { line, item: text("an item") }, ({ item }) => item);
+export const unknownItem = refusal(
+  "item-not-found",
+  1,
+  { line: refusedLineIndex, item: text("an item") },
+  ({ item }) => item,
+);
 
 /**
  * Names the value that would exceed its limit in an `out-of-range` refusal. These strings are part of stored replies,
  * so they must not change.
  */
-export type Range =
+export type OutOfRangeValue =
   | "total"
   | "volume"
   | "supply"
@@ -101,6 +111,6 @@ export type Range =
 export const outOfRange = refusal(
   "out-of-range",
   6,
-  { what: text("a word") as Codec<Range> },
+  { what: text("a word") as Codec<OutOfRangeValue> },
   ({ what }) => what,
 );

@@ -4,7 +4,7 @@ import { type KeyPart, keyOf, type Table } from "./table.ts";
 /** A full key, or the first part of a two-part key, which matches all rows with that prefix. */
 export type KeyPrefix = readonly [KeyPart, KeyPart?];
 
-const compareParts = (a: KeyPart = 0, b: KeyPart = 0): number => (a < b ? -1 : Number(a > b));
+const compareKeyParts = (a: KeyPart = 0, b: KeyPart = 0): number => (a < b ? -1 : Number(a > b));
 
 export class KeyedRows<Row> {
   readonly table: Table<Row>;
@@ -12,7 +12,7 @@ export class KeyedRows<Row> {
   readonly #rows = new Map<KeyPart, Row>();
   /** The rows, if the table's key has two parts. */
   readonly #groups = new Map<KeyPart, Map<KeyPart, Row>>();
-  #grouped = 0;
+  #groupedRowCount = 0;
 
   constructor(table: Table<Row>, rows: Iterable<Row> = []) {
     this.table = table;
@@ -20,7 +20,7 @@ export class KeyedRows<Row> {
   }
 
   get size(): number {
-    return this.#rows.size + this.#grouped;
+    return this.#rows.size + this.#groupedRowCount;
   }
 
   /**
@@ -45,7 +45,7 @@ export class KeyedRows<Row> {
   all(matches: (row: Row) => boolean = () => true): Row[] {
     const byKey = (a: Row, b: Row): number => {
       const [first, second] = [keyOf(this.table, a), keyOf(this.table, b)];
-      return compareParts(first[0], second[0]) || compareParts(first[1], second[1]);
+      return compareKeyParts(first[0], second[0]) || compareKeyParts(first[1], second[1]);
     };
     return [...this.values()].filter(matches).sort(this.table.compare ?? byKey);
   }
@@ -58,7 +58,7 @@ export class KeyedRows<Row> {
     else {
       const group = this.#groups.get(first) ?? new Map<KeyPart, Row>();
       this.#groups.set(first, group.set(second, row));
-      if (before === undefined) this.#grouped++;
+      if (before === undefined) this.#groupedRowCount++;
     }
     return before;
   }
@@ -66,8 +66,8 @@ export class KeyedRows<Row> {
   delete([first, second]: KeyPrefix): void {
     const group = this.#groups.get(first);
     if (group === undefined) return void this.#rows.delete(first);
-    if (second === undefined) this.#grouped -= group.size;
-    else if (group.delete(second)) this.#grouped--;
+    if (second === undefined) this.#groupedRowCount -= group.size;
+    else if (group.delete(second)) this.#groupedRowCount--;
     if (second === undefined || group.size === 0) this.#groups.delete(first);
   }
 }
@@ -85,7 +85,7 @@ export interface TableChanges<Row = unknown> {
 export class ChangeSet {
   readonly #tables = new Map<Table, { readonly removed: KeyPrefix[]; readonly rows: KeyedRows<unknown> }>();
 
-  #of(table: Table): { readonly removed: KeyPrefix[]; readonly rows: KeyedRows<unknown> } {
+  #changesOf(table: Table): { readonly removed: KeyPrefix[]; readonly rows: KeyedRows<unknown> } {
     let found = this.#tables.get(table);
     if (found === undefined) {
       found = { removed: [], rows: new KeyedRows(table) };
@@ -96,11 +96,11 @@ export class ChangeSet {
 
   /** Records a new or changed row. Returns true if this change set did not list the row yet. */
   put<Row>(table: Table<Row>, row: Row): boolean {
-    return this.#of(table).rows.set(row) === undefined;
+    return this.#changesOf(table).rows.set(row) === undefined;
   }
 
   remove(table: Table, key: KeyPrefix): void {
-    const { removed, rows } = this.#of(table);
+    const { removed, rows } = this.#changesOf(table);
     removed.push(key);
     rows.delete(key);
   }

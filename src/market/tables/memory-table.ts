@@ -30,7 +30,7 @@ export class MemoryTable<Row, Index> {
   }
 
   put(row: Row, stateHash: HashSum): void {
-    this.#replaced(this.#rows.set(row), row, stateHash);
+    this.#updateHashAndIndex(this.#rows.set(row), row, stateHash);
   }
 
   remove(key: KeyPrefix, stateHash: HashSum): void {
@@ -38,7 +38,7 @@ export class MemoryTable<Row, Index> {
     const before = this.#rows.get(first, second);
     const group = second === undefined ? this.#rows.groups.get(first) : undefined;
     this.#rows.delete(key);
-    if (before !== undefined) this.#replaced(before, undefined, stateHash);
+    if (before !== undefined) this.#updateHashAndIndex(before, undefined, stateHash);
     else if (group !== undefined) {
       stateHash.subtract((this.#groupHashes.get(first) as HashSum).value());
       if (this.#index !== undefined) for (const row of group.values()) this.#index.replace(row, undefined);
@@ -46,7 +46,7 @@ export class MemoryTable<Row, Index> {
     if (!this.#rows.groups.has(first)) this.#groupHashes.delete(first);
   }
 
-  #replaced(before: Row | undefined, after: Row | undefined, stateHash: HashSum): void {
+  #updateHashAndIndex(before: Row | undefined, after: Row | undefined, stateHash: HashSum): void {
     const { table } = this.#rows;
     const change = new HashSum();
     if (before !== undefined) change.subtract(table.hash(before));

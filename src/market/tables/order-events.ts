@@ -37,7 +37,7 @@ export const lineQuantities = list(
 export type LineQuantities = Described<typeof lineQuantities>;
 
 /** The personal data of an order event. Erasing the customer removes every field except the position. */
-const texts = record("an event's texts", {
+const personalEventFields = record("an event's texts", {
   position: varint<Position>(),
   customer: orderFields.customer,
   reference: orderFields.reference,
@@ -46,7 +46,7 @@ const texts = record("an event's texts", {
   metadata: optional(2, metadata),
 });
 
-const order = varint<OrderNumber>();
+const orderNumberField = varint<OrderNumber>();
 
 export const refundedParts = ["goods", "shipping", "fee"] as const;
 
@@ -58,24 +58,35 @@ export type RefundTarget = RecordOf<typeof refundTarget>;
  * Marks a refund or a reversal that came after the order's cancellation. A flag is needed because replies do not
  * include the cancellation's position.
  */
-const afterCancellation = optional(64, constant(true));
+const afterCancellationFlag = optional(64, constant(true));
 
 /** The fields of each kind of order event. `id` is the number of a fulfillment, counted from 1 within its order. */
 export const eventFields = {
   fulfilled: {
-    order,
+    order: orderNumberField,
     id: varint(),
     lines: lineQuantities,
     moved: committedUnits,
-    texts: optional(1, texts),
+    texts: optional(1, personalEventFields),
     /** The location from which the parcel shipped. If absent, each unit shipped from its booked location in `moved`. */
     location: optional(2, locationName),
   },
-  undone: { order, id: varint(), moved: committedUnits },
-  refunded: { order, refundMinor: varint(), texts: optional(1, texts), ...refundTarget, afterCancellation },
-  reversed: { order, refundId: varint(), refundMinor: varint(), afterCancellation },
-  changed: { order, texts },
-  tracked: { order, id: varint(), texts },
+  undone: { order: orderNumberField, id: varint(), moved: committedUnits },
+  refunded: {
+    order: orderNumberField,
+    refundMinor: varint(),
+    texts: optional(1, personalEventFields),
+    ...refundTarget,
+    afterCancellation: afterCancellationFlag,
+  },
+  reversed: {
+    order: orderNumberField,
+    refundId: varint(),
+    refundMinor: varint(),
+    afterCancellation: afterCancellationFlag,
+  },
+  changed: { order: orderNumberField, texts: personalEventFields },
+  tracked: { order: orderNumberField, id: varint(), texts: personalEventFields },
 };
 
 const positionAndTime = { position: varint<Position>(), at: varint() };

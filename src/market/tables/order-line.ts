@@ -5,23 +5,23 @@
 import type { Described } from "../../lib/codec.ts";
 import { constant, extendedList, integer, list, optional, record } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
-import { usedUnits } from "../items/item-links.ts";
+import { unitsPerBundle } from "../items/item-links.ts";
 import { defaultLocation, locationName, perLocation, type StockMovement } from "../items/item-stock.ts";
 import { existingItemId, itemName, price, quantity } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 
 const { linesPerOrder, usesPerItem, stockMax } = requestLimits;
 
-const source = record("a source", {
+const unitsFromLocation = record("a source", {
   location: locationName,
   quantity: integer(1, stockMax, "a number of units"),
 });
-export type Source = Described<typeof source>;
+export type Source = Described<typeof unitsFromLocation>;
 
 /** The locations from which units were taken, in order. If absent, all came from `default`. */
-const from = (least: number) => optional(1, perLocation(source, least));
+const sourceLocationsField = (least: number) => optional(1, perLocation(unitsFromLocation, least));
 
-const plainFields = {
+const plainLineFields = {
   id: existingItemId,
   /** The item's canonical name. Under rules version 1, the caller's spelling. */
   name: itemName,
@@ -31,17 +31,17 @@ const plainFields = {
 };
 
 const orderLine = record("an order's line", {
-  ...plainFields,
+  ...plainLineFields,
   /** The locations of the item's own units. The list is empty for a bundle that had no stock of its own. */
-  from: from(0),
+  from: sourceLocationsField(0),
   uses: optional(
     2,
     list(
       record("a used item", {
         id: existingItemId,
         name: itemName,
-        units: usedUnits,
-        from: from(1),
+        units: unitsPerBundle,
+        from: sourceLocationsField(1),
         /** The component was hidden when its units were taken, so the buyer does not see it. */
         hidden: optional(2, constant(true)),
         /**
@@ -61,7 +61,7 @@ export type OrderLine = Described<typeof orderLine>;
 export const isPlainLine = (line: OrderLine): boolean => line.from === undefined && line.uses === undefined;
 
 export const orderLines = extendedList(
-  record("an order's line", plainFields),
+  record("an order's line", plainLineFields),
   orderLine,
   isPlainLine,
   linesPerOrder,
@@ -179,7 +179,7 @@ function joinSources(
 }
 
 /** Returns a key that is equal for lines which differ only in their quantities and locations. */
-function kindOfLine({ id, priceMinor, from, uses = [] }: OrderLine): string {
+function lineMergeKey({ id, priceMinor, from, uses = [] }: OrderLine): string {
   const form = (sources: readonly Source[] | undefined): number =>
     sources === undefined ? -1 : Math.sign(sources.length);
   const used = uses.flatMap((use) => [use.id, use.units, use.covered, form(use.from)]);
@@ -191,7 +191,7 @@ export function joinLines(lines: readonly OrderLine[]): readonly OrderLine[] {
   const joined: OrderLine[] = [];
   for (const line of lines) {
     const last = joined.at(-1);
-    if (last === undefined || kindOfLine(last) !== kindOfLine(line)) joined.push(line);
+    if (last === undefined || lineMergeKey(last) !== lineMergeKey(line)) joined.push(line);
     else {
       const uses = last.uses?.map((use, i) => ({ ...use, ...joinSources(use.from, line.uses?.[i]?.from) }));
       const quantity = last.quantity + line.quantity;

@@ -204,7 +204,7 @@ const returnsMarker = 1;
  * 2. its returns, if any, announced by `returnsMarker`;
  * 3. the position and time of its cancellation, or 0 if there is none.
  */
-export const orderChanges = {
+export const orderChangesCodec = {
   write(writer: ByteWriter, { cancellation, returns, events }: OrderChanges): void {
     if (events !== undefined) {
       writer.varint(returnsMarker);
@@ -233,11 +233,11 @@ export const orderChanges = {
 export const orderStateRow: Codec<OrderState> = {
   write(writer, state) {
     orderRow.write(writer, state.order);
-    orderChanges.write(writer, state);
+    orderChangesCodec.write(writer, state);
   },
   read(reader) {
     const order = orderRow.read(reader);
-    return { order, ...orderChanges.read(reader, order.number) };
+    return { order, ...orderChangesCodec.read(reader, order.number) };
   },
 };
 

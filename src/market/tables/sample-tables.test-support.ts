@@ -4,21 +4,33 @@ import { type Described, record, string, varint } from "../../lib/codec.ts";
 import type { KeyPrefix } from "./keyed-rows.ts";
 import { type Table, table } from "./table.ts";
 
-const row = record("a cell", { line: varint(), column: string, value: varint() });
-export type Cell = Described<typeof row>;
+const cellRow = record("a cell", { line: varint(), column: string, value: varint() });
+export type Cell = Described<typeof cellRow>;
 
 export const cell = (line: number, column: string, value = 0): Cell => ({ line, column, value });
 
 /** A table with a two-part key. */
-export const cells: Table<Cell> = table({ name: "cells", since: 1, code: 200, row, key: ["line", "column"] });
+export const cellsTable: Table<Cell> = table({
+  name: "cells",
+  since: 1,
+  code: 200,
+  row: cellRow,
+  key: ["line", "column"],
+});
 /** A table with a one-part key, whose name is an SQL keyword. */
-export const values: Table<Cell> = table({ name: "values", since: 1, code: 201, row, key: ["line"] });
-export const sampleTables = [cells, values] as const;
+export const valuesTable: Table<Cell> = table({
+  name: "values",
+  since: 1,
+  code: 201,
+  row: cellRow,
+  key: ["line"],
+});
+export const sampleTables = [cellsTable, valuesTable] as const;
 
 export type Edit = { readonly put: Cell } | { readonly remove: KeyPrefix };
 
 /** Generates random puts and removals for a table. They use few keys, so that they often hit the same row. */
-export function edits({ key }: Table<Cell>): fc.Arbitrary<Edit[]> {
+export function someEdits({ key }: Table<Cell>): fc.Arbitrary<Edit[]> {
   const [line, column] = [fc.constantFrom(0, 9, 10), fc.constantFrom("", "a", "b")];
   const put = fc.tuple(line, column, fc.nat(99)).map((fields): Edit => ({ put: cell(...fields) }));
   const prefix = key.length === 1 ? fc.tuple(line) : fc.oneof(fc.tuple(line), fc.tuple(line, column));

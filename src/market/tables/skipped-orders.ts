@@ -33,9 +33,9 @@ export const isSkipped = (skipped: readonly SkippedRange[], number: number): boo
  * Returns the order number `cursor`, unless a skipped range begins there. Then it returns the first number after that
  * range.
  */
-export const numberAt = (skipped: readonly SkippedRange[], cursor: number): number =>
+export const nextUnskippedNumber = (skipped: readonly SkippedRange[], cursor: number): number =>
   skipped.find(({ first }) => first === cursor)?.next ?? cursor;
 
 /** How many orders have a number below `end`, which must not exceed `nextOrder`. */
-export const ordersBelow = (skipped: readonly SkippedRange[], end: number): number =>
+export const countOrdersBelow = (skipped: readonly SkippedRange[], end: number): number =>
   skipped.reduce((count, { first, next }) => count - Math.max(0, Math.min(end, next) - first), end);

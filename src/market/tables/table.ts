@@ -64,7 +64,7 @@ export interface Table<Row = unknown, Index = unknown> extends TableDescription<
   hash(row: Row): Hash128;
 }
 
-const scratch = new ByteWriter(4_096);
+const scratchWriter = new ByteWriter(4_096);
 
 /**
  * Creates the hash function for a table's rows. The state hash is the sum of all row hashes modulo 2^128, so anyone who
@@ -72,10 +72,10 @@ const scratch = new ByteWriter(4_096);
  */
 export function rowHash<Row>(code: number, codec: Codec<Row>): (row: Row) => Hash128 {
   return (row) => {
-    scratch.reset();
-    scratch.u8(code);
-    codec.write(scratch, row);
-    return scratch.hash();
+    scratchWriter.reset();
+    scratchWriter.u8(code);
+    codec.write(scratchWriter, row);
+    return scratchWriter.hash();
   };
 }
 
@@ -98,7 +98,7 @@ export function rowsIn<Row>(state: object, { name }: Pick<Table<Row>, "name" | "
 }
 
 /** Builds an object with one field per table, named after the table, whose rows `rowsOf` supplies. */
-export function tablesWith<T extends Pick<Table, "name">>(
+export function rowsByTableName<T extends Pick<Table, "name">>(
   tables: readonly T[],
   rowsOf: (table: T) => Iterable<unknown>,
 ): Readonly<Record<string, readonly unknown[]>> {

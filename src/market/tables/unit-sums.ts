@@ -4,29 +4,29 @@ import type { LinePart } from "./order-line.ts";
 
 /** Adds up units by item and by location. */
 export class UnitSums {
-  readonly #totals = new Map<ItemId, number>();
+  readonly #unitsByItem = new Map<ItemId, number>();
   /** The sums by item id and location, for all locations except `default`. */
-  readonly #places = new Map<ItemId, Map<string, number>>();
+  readonly #unitsByLocation = new Map<ItemId, Map<string, number>>();
 
   get ids(): readonly ItemId[] {
-    return [...this.#totals.keys()];
+    return [...this.#unitsByItem.keys()];
   }
 
   add(parts: readonly Pick<LinePart, "id" | "quantity" | "location">[]): void {
     for (const { id, quantity, location } of parts) {
-      this.#totals.set(id, this.total(id) + quantity);
+      this.#unitsByItem.set(id, this.total(id) + quantity);
       if (location === undefined) continue;
-      const places = this.#places.get(id) ?? new Map<string, number>();
-      this.#places.set(id, places.set(location, (places.get(location) ?? 0) + quantity));
+      const places = this.#unitsByLocation.get(id) ?? new Map<string, number>();
+      this.#unitsByLocation.set(id, places.set(location, (places.get(location) ?? 0) + quantity));
     }
   }
 
   total(id: ItemId): number {
-    return this.#totals.get(id) ?? 0;
+    return this.#unitsByItem.get(id) ?? 0;
   }
 
-  at(id: ItemId, location: string): number {
-    const places = this.#places.get(id);
+  atLocation(id: ItemId, location: string): number {
+    const places = this.#unitsByLocation.get(id);
     if (location !== defaultLocation) return places?.get(location) ?? 0;
     return [...(places?.values() ?? [])].reduce((rest, units) => rest - units, this.total(id));
   }

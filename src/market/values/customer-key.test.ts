@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { anyCharacter } from "../../lib/characters.test-support.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { customerKey } from "./customer-key.ts";
-import { tooManyCodePoints } from "./names.ts";
+import { exceedsNameLength } from "./names.ts";
 
 test("spellings of a customer that differ in white space, invisible characters or an e-mail address's case normalise alike", () => {
   for (const [key, ...spellings] of [
@@ -36,7 +36,7 @@ test("a normalised customer name is non-empty, within the length limit, and unch
   const examples: [string][] = [["\u0344".repeat(128)], [`${"İ".repeat(120)}@a.org`]];
   const holds = (customer: string): boolean => {
     const key = customerKey(customer);
-    return key !== "" && customerKey(key) === key && !tooManyCodePoints(key);
+    return key !== "" && customerKey(key) === key && !exceedsNameLength(key);
   };
   fc.assert(fc.property(fc.oneof(text, address), holds), { numRuns: byDepth(300, 3_000), examples });
 });

@@ -7,10 +7,10 @@
  * Therefore all sets of characters are listed here, and Unicode's tables are used only for characters that were
  * assigned long ago: their normal forms and lower cases never change (Unicode's stability policies).
  */
-import { cleanName, tooManyCodePoints } from "./names.ts";
+import { cleanName, exceedsNameLength } from "./names.ts";
 
 /** Default_Ignorable_Code_Point as of Unicode 16, the blank Braille pattern, and the annotation characters. */
-const invisiblePattern = anyOf(
+const invisiblePattern = runOfCharacters(
   "\\u00AD\\u034F\\u061C\\u115F\\u1160\\u17B4\\u17B5\\u180B-\\u180F\\u200B-\\u200F\\u202A-\\u202E\\u2060-\\u206F\\u2800\\u3164" +
     "\\uFE00-\\uFE0F\\uFEFF\\uFFA0\\uFFF0-\\uFFFB\\u{1BCA0}-\\u{1BCA3}\\u{1D173}-\\u{1D17A}\\u{E0000}-\\u{E0FFF}",
 );
@@ -20,7 +20,7 @@ const invisiblePattern = anyOf(
  * Front-ends have already converted the text to NFC, so this only composes characters that an invisible character had
  * separated.
  */
-const stableScriptsPattern = anyOf(
+const stableScriptsPattern = runOfCharacters(
   "!-~\\u00A1-\\u0377\\u0384-\\u038A\\u038C\\u038E-\\u03A1\\u03A3-\\u052F\\u0531-\\u0556\\u0561-\\u0587\\u1100-\\u11FF" +
     "\\u1E00-\\u1EFF\\u3041-\\u3096\\u3099-\\u30FF\\uAC00-\\uD7A3",
 );
@@ -29,7 +29,7 @@ const stableScriptsPattern = anyOf(
 const plainAsciiPattern = /^[!-@[-~]+$/;
 const emailAddress = /^[^ @]+@[^ @]+\.[^ @]+$/;
 
-function anyOf(characters: string): RegExp {
+function runOfCharacters(characters: string): RegExp {
   return new RegExp(`[${characters}]+`, "gu");
 }
 
@@ -52,7 +52,7 @@ export function customerKey(customer: string): string {
     return ignoresCase ? lowerCase(composed).normalize("NFC") : composed;
   });
   // Normalising makes a few characters longer. If the name then exceeds the length limit, use it without that step.
-  return (tooManyCodePoints(key) ? cleaned : key) || " ";
+  return (exceedsNameLength(key) ? cleaned : key) || " ";
 }
 
 export function isSameCustomer(a: string | undefined, b: string): boolean {

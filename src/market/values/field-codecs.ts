@@ -10,7 +10,7 @@ import { DecodeError } from "../../lib/bytes.ts";
 import { bytes, type Codec, checked, either, integer, optional, string, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
-import { textProblem, tooManyCodePoints } from "./names.ts";
+import { exceedsNameLength, textProblem } from "./names.ts";
 import { requestLimits } from "./request-limits.ts";
 
 /** A text within the length limit for names. */
@@ -19,7 +19,7 @@ export function text(what: string): Codec<string> {
     ...string,
     read(reader) {
       const value = reader.string();
-      if (tooManyCodePoints(value)) throw new DecodeError(`${what} is too long`);
+      if (exceedsNameLength(value)) throw new DecodeError(`${what} is too long`);
       return value;
     },
   };

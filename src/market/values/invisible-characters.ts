@@ -22,7 +22,7 @@ const nonJoiningLetters =
   "\\u06D2\\u06D3\\u06D5\\u06EE\\u06EF\\u0710\\u0715-\\u0719\\u071E\\u0728\\u072A\\u072C\\u072F\\u074D\\u0759-\\u075B" +
   "\\u076B\\u076C\\u0771\\u0773\\u0774\\u0778\\u0779\\u0870-\\u0882\\u088E\\u08AA-\\u08AE\\u08B1\\u08B2\\u08B9\\uFB50-\\uFEFC";
 const joiningLetter = `[${cursiveScripts}--[${nonJoiningLetters}]]`;
-const emoji =
+const emojiPattern =
   "[\\p{Emoji}--[0-9#*]]\\p{Emoji_Modifier}?[\\uFE0E\\uFE0F]?(?:[\\u{E0020}-\\u{E007E}]+\\u{E007F})?";
 
 const requiredInvisiblePattern = new RegExp(
@@ -36,7 +36,7 @@ const requiredInvisiblePattern = new RegExp(
     `(?<=${joiningLetter}\\p{Mn}*)\\u200D(?!\\p{Mn}*${cursiveScripts})|(?<!${joiningLetter}\\p{Mn}*)\\u200D(?=${cursiveScripts})`,
     "(?<=\\p{Ideographic})[\\uFE00-\\uFE02\\u{E0100}-\\u{E01EF}]|(?<=[\\p{sc=Mymr}\\p{sc=Phag}])\\uFE00",
     "(?<=\\p{sc=Mong})(?:[\\u180B-\\u180D\\u180F]|\\u180E(?=\\p{sc=Mong}))",
-    `${emoji}(?:\\u200D${emoji})*|[0-9#*]\\uFE0F\\u20E3`,
+    `${emojiPattern}(?:\\u200D${emojiPattern})*|[0-9#*]\\uFE0F\\u20E3`,
   ].join("|"),
   "gv",
 );
@@ -45,7 +45,7 @@ const requiredInvisiblePattern = new RegExp(
  * The Unicode names of the invisible characters that people are most likely to paste. Others are reported by code point
  * only.
  */
-const names: Readonly<Record<string, string>> = {
+const characterNames: Readonly<Record<string, string>> = {
   "00AD": "SOFT HYPHEN",
   "034F": "COMBINING GRAPHEME JOINER",
   "061C": "ARABIC LETTER MARK",
@@ -77,20 +77,20 @@ const names: Readonly<Record<string, string>> = {
   FFA0: "HALFWIDTH HANGUL FILLER",
 };
 
-function nameOf(code: number): string | undefined {
+function unicodeNameOf(code: number): string | undefined {
   if (code >= 0xfe00 && code <= 0xfe0f) return `VARIATION SELECTOR-${code - 0xfe00 + 1}`;
   if (code >= 0xe0100 && code <= 0xe01ef) return `VARIATION SELECTOR-${code - 0xe0100 + 17}`;
-  return names[code.toString(16).toUpperCase().padStart(4, "0")];
+  return characterNames[code.toString(16).toUpperCase().padStart(4, "0")];
 }
 
 /**
  * Describes the first invisible character that the text does not need, such as `U+200B ZERO WIDTH SPACE`. Returns
  * undefined if there is none.
  */
-export function invisibleCharacter(text: string): string | undefined {
+export function findInvisibleCharacter(text: string): string | undefined {
   if (!invisiblePattern.test(text)) return undefined;
   const code = invisiblePattern.exec(text.replace(requiredInvisiblePattern, ""))?.[0].codePointAt(0);
   if (code === undefined) return undefined;
-  const name = nameOf(code);
+  const name = unicodeNameOf(code);
   return `U+${code.toString(16).toUpperCase().padStart(4, "0")}${name === undefined ? "" : ` ${name}`}`;
 }

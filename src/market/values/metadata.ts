@@ -6,8 +6,8 @@ import { checked, type Described, list, nullable, record, string } from "../../l
 
 export const metadataLimits = { keys: 20, keyCodePoints: 40, valueCodePoints: 500, bytes: 2_048 } as const;
 
-const pair = record("a pair of metadata", { key: string, value: string });
-export type Metadata = readonly Described<typeof pair>[];
+const metadataPair = record("a pair of metadata", { key: string, value: string });
+export type Metadata = readonly Described<typeof metadataPair>[];
 
 /** A patch for `Metadata`, in which `null` removes a key. */
 export type MetadataChange = readonly { readonly key: string; readonly value: string | null }[];
@@ -40,7 +40,7 @@ export function metadataProblem(pairs: MetadataChange): string | undefined {
   return undefined;
 }
 
-export const metadata = checked(list(pair, 1, metadataLimits.keys, "a number of keys"), (pairs) => {
+export const metadata = checked(list(metadataPair, 1, metadataLimits.keys, "a number of keys"), (pairs) => {
   const problem = metadataProblem(pairs);
   return problem && `metadata ${problem}`;
 });

@@ -4,7 +4,7 @@
  */
 
 /** Formats an amount in minor units as an exact JSON number: with two decimals, 1799 is `17.99` and 1500 is `15`. */
-export function decimal(minor: number, decimals: number): string {
+export function formatMinorUnits(minor: number, decimals: number): string {
   if (decimals === 0) return String(minor);
   const text = String(minor).padStart(decimals + 1, "0");
   const split = text.length - decimals;

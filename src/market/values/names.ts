@@ -9,7 +9,7 @@
  * checked by `newTextProblem` and `newNameProblem`. Older texts may fail these checks and stay as they are.
  */
 
-import { invisibleCharacter } from "./invisible-characters.ts";
+import { findInvisibleCharacter } from "./invisible-characters.ts";
 import { requestLimits } from "./request-limits.ts";
 
 const upperCase = /[A-Z]/g;
@@ -51,7 +51,7 @@ export function textProblem(text: string): string | undefined {
     const code = text.charCodeAt(i);
     if (code < 0x20 || (code >= 0x7f && code < 0xa0)) return "has a control character";
   }
-  if (tooManyCodePoints(text)) return `is longer than ${requestLimits.nameCodePoints} code points`;
+  if (exceedsNameLength(text)) return `is longer than ${requestLimits.nameCodePoints} code points`;
   return undefined;
 }
 
@@ -80,8 +80,8 @@ export function skuProblem(sku: string): string | undefined {
  * checked.
  */
 export function newTextProblem(text: string): string | undefined {
-  if (tooManyCodePoints(text)) return undefined;
-  const character = invisibleCharacter(text);
+  if (exceedsNameLength(text)) return undefined;
+  const character = findInvisibleCharacter(text);
   return character && `has the invisible character ${character}; delete it`;
 }
 
@@ -95,7 +95,7 @@ export function newNameProblem(name: string): string | undefined {
  * Whether a text has more code points than a name may have. It counts them only if the text's UTF-16 length leaves that
  * open.
  */
-export function tooManyCodePoints(text: string): boolean {
+export function exceedsNameLength(text: string): boolean {
   if (text.length <= requestLimits.nameCodePoints) return false;
   if (text.length > 2 * requestLimits.nameCodePoints) return true;
   let points = 0;

@@ -33,14 +33,14 @@ const keyId = record("a request id", keyFields);
  */
 export type KeyId = Described<typeof keyId>;
 
-const place = integer(0, requestLimits.ordersPerBatch - 1, "a place in a batch");
-const batch = record("a place in a batch", {
+const indexInBatch = integer(0, requestLimits.ordersPerBatch - 1, "a place in a batch");
+const batchMember = record("a place in a batch", {
   /** The order's index in the batch, from 0. */
-  place,
+  place: indexInBatch,
   /** The hash of the whole batch: its number of orders and their contents. */
   content: hash,
 });
-export type BatchMember = Described<typeof batch>;
+export type BatchMember = Described<typeof batchMember>;
 
 /**
  * The hashes under which rules version 1 may have stored the reply: those of the idempotency key with and without
@@ -63,19 +63,19 @@ export type RequestId = SequenceId | ClientKeyId | KeyId;
  */
 export type AnswerId = SequenceId | (KeyId & { readonly place?: number });
 
-const codes = { session: 0, key: 1, single: 2, inBatch: 3, placed: 4 } as const;
+const requestIdCodes = { session: 0, key: 1, single: 2, inBatch: 3, placed: 4 } as const;
 
 export const requestId: Codec<RequestId> = variants<RequestId>(
   "a request id",
-  (id) => codes[id.kind === "client" ? (id.batch === undefined ? "single" : "inBatch") : id.kind],
+  (id) => requestIdCodes[id.kind === "client" ? (id.batch === undefined ? "single" : "inBatch") : id.kind],
   {
-    [codes.session]: sequenceId,
-    [codes.key]: keyId,
-    [codes.single]: singleId,
-    [codes.inBatch]: record("a request id", {
+    [requestIdCodes.session]: sequenceId,
+    [requestIdCodes.key]: keyId,
+    [requestIdCodes.single]: singleId,
+    [requestIdCodes.inBatch]: record("a request id", {
       kind: constant("client"),
       key: hash,
-      batch,
+      batch: batchMember,
       earlier: legacyKeyHashes,
     }),
   },
@@ -83,11 +83,11 @@ export const requestId: Codec<RequestId> = variants<RequestId>(
 
 export const answerId: Codec<AnswerId> = variants<AnswerId>(
   "an answer's id",
-  (id) => codes[id.kind === "key" && id.place !== undefined ? "placed" : id.kind],
+  (id) => requestIdCodes[id.kind === "key" && id.place !== undefined ? "placed" : id.kind],
   {
-    [codes.session]: sequenceId,
-    [codes.key]: keyId,
-    [codes.placed]: record("an answer's id", { ...keyFields, place }),
+    [requestIdCodes.session]: sequenceId,
+    [requestIdCodes.key]: keyId,
+    [requestIdCodes.placed]: record("an answer's id", { ...keyFields, place: indexInBatch }),
   },
 );
 

@@ -9,16 +9,16 @@ export const workPerTurn = 5_000;
 
 /** Adds up the work done in the current turn of the event loop, and says when to yield. */
 export class EventLoopTurn {
-  #done = 0;
+  #workDone = 0;
 
   /**
    * Call this after each piece of work: `if (turn.shouldYieldAfter(work)) await setImmediate();` It returns true once
    * half of `workPerTurn` is used, because the next piece may take a whole turn.
    */
   shouldYieldAfter(work: number): boolean {
-    this.#done += work;
-    if (this.#done < workPerTurn / 2) return false;
-    this.#done = 0;
+    this.#workDone += work;
+    if (this.#workDone < workPerTurn / 2) return false;
+    this.#workDone = 0;
     return true;
   }
 }

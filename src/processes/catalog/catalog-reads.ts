@@ -5,7 +5,7 @@
  */
 
 import { OperatingFailure } from "../../lib/failure.ts";
-import { listSlices } from "../../lib/pacing.ts";
+import { listQueryTimeSlices } from "../../lib/pacing.ts";
 import { position } from "../../lib/units.ts";
 import { emptyItemTable } from "../../market/items/item-table.ts";
 import type { ReadHost } from "../../protocol/reads/answer-reads.ts";
@@ -28,7 +28,7 @@ export function createReadHost(): CatalogReadHost {
   return {
     applied: new PositionWaiters(position(0)),
     items: emptyItemTable(),
-    lists: new ListQueue(listSlices.catalog),
+    lists: new ListQueue(listQueryTimeSlices.catalog),
     readPoint: () =>
       Promise.reject(new OperatingFailure("not-leader", "A catalog does not know the latest state.")),
   };

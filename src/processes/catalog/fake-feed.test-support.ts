@@ -56,7 +56,7 @@ export class FakeFeed {
   }
 
   /** Sends the history's last entry to every connected catalog, unless this fake is silent. */
-  tell(): void {
+  sendLastEntry(): void {
     if (this.silent) return;
     const change = this.#history.change(this.#history.last.index);
     for (const connection of this.#followers) {

@@ -11,7 +11,7 @@ import { Dialer } from "../../lib/net/dialer.ts";
 import { type Position, position } from "../../lib/units.ts";
 import { type Hello, helloFrame } from "../../protocol/hello.ts";
 import type { GateNotice } from "../../protocol/service.ts";
-import { newerGate, openGate, serviceFrames } from "../../protocol/service.ts";
+import { newerGateNotice, openGateNotice, serviceFrames } from "../../protocol/service.ts";
 import { FeedDecoder } from "./feed-decoder.ts";
 import {
   changeReplicas,
@@ -42,7 +42,7 @@ const checksPerSilence = 4;
 
 export class FeedClient {
   /** The latest notice of the minimum rules version that a front-end must know to be served by this catalog. */
-  gate: GateNotice = openGate;
+  gate: GateNotice = openGateNotice;
   readonly #options: FeedClientOptions;
   #orders: readonly ServiceAddress[];
   readonly #follower: FeedFollower;
@@ -51,8 +51,8 @@ export class FeedClient {
   #dialer: Dialer | undefined;
   #redialTimer: NodeJS.Timeout | undefined;
   /** The highest position that a reader has waited for. */
-  #awaited = position(0);
-  /** Whether the replica on the current connection has requested reports of `#awaited`. */
+  #highestAwaitedPosition = position(0);
+  /** Whether the replica on the current connection has requested reports of `#highestAwaitedPosition`. */
   #reportsAwaited = false;
 
   constructor(options: FeedClientOptions) {
@@ -106,13 +106,14 @@ export class FeedClient {
    * position without delay.
    */
   waitFor(awaited: Position): void {
-    if (awaited <= this.#awaited) return;
-    this.#awaited = awaited;
+    if (awaited <= this.#highestAwaitedPosition) return;
+    this.#highestAwaitedPosition = awaited;
     this.#reportAwaited();
   }
 
   #reportAwaited(): void {
-    if (this.#reportsAwaited) this.#dialer?.send(serviceFrames.awaited, { position: this.#awaited });
+    if (this.#reportsAwaited)
+      this.#dialer?.send(serviceFrames.awaited, { position: this.#highestAwaitedPosition });
   }
 
   #dial(): void {
@@ -138,7 +139,7 @@ export class FeedClient {
         this.#reportsAwaited = true;
         return this.#reportAwaited();
       case serviceFrames.leadership.kind:
-        this.gate = newerGate(this.gate, serviceFrames.leadership.read(body).gate);
+        this.gate = newerGateNotice(this.gate, serviceFrames.leadership.read(body).gate);
         return;
       default:
         throw new DecodeError(`a replica sent an unexpected frame of kind ${kind}`);

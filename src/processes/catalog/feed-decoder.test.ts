@@ -6,10 +6,10 @@ import { FeedDecoder } from "./feed-decoder.ts";
 import { madeUpRows } from "./history.test-support.ts";
 
 const largeRowCount = 7_000;
-const rowsOf = (count: number): Uint8Array =>
+const encodeTestRows = (count: number): Uint8Array =>
   madeUpRows(...Array.from({ length: count }, (_, i) => [i + 1, `Item ${i + 1}`] as const));
-const manyRows = rowsOf(largeRowCount);
-const at = (index: number) => ({ index: logIndex(index), position: position(index) });
+const manyRows = encodeTestRows(largeRowCount);
+const atIndex = (index: number) => ({ index: logIndex(index), position: position(index) });
 
 function createDecoder() {
   const taken: [kind: string, rows: number, last?: boolean][] = [];
@@ -27,10 +27,10 @@ function createDecoder() {
 
 test("the decoder delivers a small frame at once, and a large frame of items in parts, ahead of later frames", async () => {
   const { frames, taken, turn } = createDecoder();
-  frames.add({ kind: "change", change: { ...at(1), rows: rowsOf(2) } });
+  frames.add({ kind: "change", change: { ...atIndex(1), rows: encodeTestRows(2) } });
   assert.deepEqual(taken, [["change", 2]]);
-  frames.add({ kind: "items", part: { ...at(2), last: true, rows: manyRows } });
-  frames.add({ kind: "change", change: { ...at(3), rows: rowsOf(1) } });
+  frames.add({ kind: "items", part: { ...atIndex(2), last: true, rows: manyRows } });
+  frames.add({ kind: "change", change: { ...atIndex(3), rows: encodeTestRows(1) } });
   assert.equal(taken.length, 2);
   for (let turns = 0; taken.length < 6 && turns < 9; turns++) await turn();
   assert.deepEqual(taken.at(-1), ["change", 1]);
@@ -47,7 +47,7 @@ test("the decoder delivers a small frame at once, and a large frame of items in 
 
 test("a change with many rows is decoded over several event-loop turns and delivered in one piece", async () => {
   const { frames, taken, turn } = createDecoder();
-  frames.add({ kind: "change", change: { ...at(1), rows: manyRows } });
+  frames.add({ kind: "change", change: { ...atIndex(1), rows: manyRows } });
   let turns = 0;
   for (; taken.length === 0 && turns < 9; turns++) await turn();
   assert.ok(turns > 1);
@@ -56,9 +56,9 @@ test("a change with many rows is decoded over several event-loop turns and deliv
 
 test("clearing the decoder drops the frames that it has not delivered yet", async () => {
   const { frames, taken, turn } = createDecoder();
-  frames.add({ kind: "change", change: { ...at(1), rows: manyRows } });
+  frames.add({ kind: "change", change: { ...atIndex(1), rows: manyRows } });
   frames.clear();
-  frames.add({ kind: "change", change: { ...at(7), rows: rowsOf(3) } });
+  frames.add({ kind: "change", change: { ...atIndex(7), rows: encodeTestRows(3) } });
   await turn();
   assert.deepEqual(taken, [["change", 3]]);
 });
@@ -67,11 +67,11 @@ test("malformed rows make add() throw in a small frame, and reach the error call
   const { frames, failed, turn } = createDecoder();
   const cut = (rows: Uint8Array): Uint8Array => rows.subarray(0, -1);
   assert.throws(
-    () => frames.add({ kind: "change", change: { ...at(1), rows: cut(rowsOf(2)) } }),
+    () => frames.add({ kind: "change", change: { ...atIndex(1), rows: cut(encodeTestRows(2)) } }),
     DecodeError,
   );
   frames.clear();
-  frames.add({ kind: "change", change: { ...at(1), rows: cut(manyRows) } });
+  frames.add({ kind: "change", change: { ...atIndex(1), rows: cut(manyRows) } });
   for (let turns = 0; failed.length === 0 && turns < 9; turns++) await turn();
   assert.ok(failed[0] instanceof DecodeError);
 });

@@ -44,11 +44,11 @@ class RowReader {
 export class FeedDecoder {
   readonly #onInput: (input: FeedInput) => void;
   readonly #onError: (error: unknown) => void;
-  #queued: FeedFrame[] = [];
+  #queuedFrames: FeedFrame[] = [];
   /** For the first queued frame: its reader, and the rows read so far. */
   #reader: RowReader | undefined;
   #rows: ItemRow[] = [];
-  #scheduled = false;
+  #isDecodeScheduled = false;
 
   /**
    * `onInput` receives the decoded frames in order. `onError` receives the errors of decoding that was deferred to a
@@ -64,20 +64,20 @@ export class FeedDecoder {
    * it finds malformed rows before it returns.
    */
   add(frame: FeedFrame): void {
-    this.#queued.push(frame);
-    if (!this.#scheduled) this.#decode();
+    this.#queuedFrames.push(frame);
+    if (!this.#isDecodeScheduled) this.#decode();
   }
 
   /** Drops all frames that are not delivered yet. */
   clear(): void {
-    this.#queued = [];
+    this.#queuedFrames = [];
     this.#reader = undefined;
     this.#rows = [];
   }
 
   #decode(): void {
     let rowBudget = rowsPerTurn;
-    for (let [frame] = this.#queued; frame !== undefined; [frame] = this.#queued) {
+    for (let [frame] = this.#queuedFrames; frame !== undefined; [frame] = this.#queuedFrames) {
       if (rowBudget === 0) {
         this.#decodeLater();
         return;
@@ -87,7 +87,7 @@ export class FeedDecoder {
       const rows = reader.read(rowBudget);
       rowBudget -= rows.length;
       if (reader.isDone) {
-        this.#queued.shift();
+        this.#queuedFrames.shift();
         this.#reader = undefined;
       }
       this.#deliver(frame, rows, reader.isDone);
@@ -107,9 +107,9 @@ export class FeedDecoder {
   }
 
   #decodeLater(): void {
-    this.#scheduled = true;
+    this.#isDecodeScheduled = true;
     setImmediate(() => {
-      this.#scheduled = false;
+      this.#isDecodeScheduled = false;
       try {
         this.#decode();
       } catch (error) {

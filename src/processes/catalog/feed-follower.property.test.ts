@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
-import { goods, named, order, underKey } from "../../app/fixture.test-support.ts";
+import { goods, idempotencyKeyId, named, order } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
@@ -19,13 +19,16 @@ import {
   type FeedInput,
   step,
 } from "./feed-follower.ts";
-import { History, inputOf, rowsOf } from "./history.test-support.ts";
+import { decodeFeedFrame, History, servedRows } from "./history.test-support.ts";
 
-const replicas = 3;
+const replicaCount = 3;
 const silenceMs = 100;
 
-const action = fc.oneof(
-  { weight: 6, arbitrary: fc.record({ kind: fc.constant("apply" as const), replica: fc.nat(replicas - 1) }) },
+const randomAction = fc.oneof(
+  {
+    weight: 6,
+    arbitrary: fc.record({ kind: fc.constant("apply" as const), replica: fc.nat(replicaCount - 1) }),
+  },
   {
     weight: 8,
     arbitrary: fc.record({ kind: fc.constant("deliver" as const), frames: fc.integer({ min: 1, max: 6 }) }),
@@ -40,21 +43,21 @@ const action = fc.oneof(
    */
   { weight: 1, arbitrary: fc.constant({ kind: "jump" as const }) },
 );
-type Action = typeof action extends fc.Arbitrary<infer T> ? T : never;
+type Action = typeof randomAction extends fc.Arbitrary<infer T> ? T : never;
 
 /**
  * Generates a purchase of one unit. The test mixes many of these with other commands, because each purchase changes an
  * item.
  */
-const purchase = fc
+const randomPurchase = fc
   .record({ key: fc.nat(), item: fc.constantFrom("Lamp", "Rope") })
-  .map(({ key, item }): Command => order(underKey(key), "buy", named(item, 1)));
+  .map(({ key, item }): Command => order(idempotencyKeyId(key), "buy", named(item, 1)));
 /**
  * Generates log entries with up to three commands each. An entry without commands stands for an internal entry of the
  * log.
  */
-const entries = fc.array(
-  fc.array(fc.oneof({ weight: 3, arbitrary: purchase }, { weight: 1, arbitrary: someCommand }), {
+const randomEntries = fc.array(
+  fc.array(fc.oneof({ weight: 3, arbitrary: randomPurchase }, { weight: 1, arbitrary: someCommand }), {
     maxLength: 3,
   }),
   { minLength: 5, maxLength: 25 },
@@ -64,20 +67,20 @@ class World {
   readonly #history: History;
   readonly follower: FeedFollower;
   /** The index that each replica has applied. */
-  readonly #applied: number[];
+  readonly #appliedIndexes: number[];
   /** Frames in transit from the followed replica. */
   #frames: FeedInput[] = [];
   #position = 0;
 
   constructor(history: History, applied: readonly number[]) {
     this.#history = history;
-    this.#applied = applied.map((share) => Math.min(share, history.entries.length - 1));
-    this.follower = createFeedFollower(replicas, 0, silenceMs);
-    this.#tellAll();
+    this.#appliedIndexes = applied.map((share) => Math.min(share, history.entries.length - 1));
+    this.follower = createFeedFollower(replicaCount, 0, silenceMs);
+    this.#sendAllItems();
   }
 
-  get #followed(): number {
-    return present(this.#applied[this.follower.replica], "a replica");
+  get #followedAppliedIndex(): number {
+    return present(this.#appliedIndexes[this.follower.replica], "a replica");
   }
 
   act(action: Action): void {
@@ -88,15 +91,15 @@ class World {
         for (let i = 0; i < action.frames; i++) this.deliver();
         return;
       case "lose":
-        return this.#take({ kind: "lost" });
+        return this.#processInput({ kind: "lost" });
       case "omit":
         this.#frames.shift();
         return;
       case "wait":
-        return this.#take({ kind: "elapsed", ms: action.ms });
+        return this.#processInput({ kind: "elapsed", ms: action.ms });
       case "jump":
-        this.#applied[this.follower.replica] = this.#history.entries.length - 1;
-        return this.#tellAll();
+        this.#appliedIndexes[this.follower.replica] = this.#history.entries.length - 1;
+        return this.#sendAllItems();
     }
   }
 
@@ -105,31 +108,31 @@ class World {
    * as a frame.
    */
   apply(replica: number): void {
-    const index = present(this.#applied[replica], "a replica") + 1;
+    const index = present(this.#appliedIndexes[replica], "a replica") + 1;
     if (index >= this.#history.entries.length) return;
-    this.#applied[replica] = index;
+    this.#appliedIndexes[replica] = index;
     if (replica === this.follower.replica)
-      this.#frames.push(inputOf({ kind: "change", change: this.#history.change(index) }));
+      this.#frames.push(decodeFeedFrame({ kind: "change", change: this.#history.change(index) }));
   }
 
   /** Returns whether there was a frame to deliver. */
   deliver(): boolean {
     const frame = this.#frames.shift();
-    if (frame !== undefined) this.#take(frame);
+    if (frame !== undefined) this.#processInput(frame);
     return frame !== undefined;
   }
 
-  #tellAll(): void {
-    for (const part of this.#history.parts(this.#followed, 2))
-      this.#frames.push(inputOf({ kind: "items", part }));
+  #sendAllItems(): void {
+    for (const part of this.#history.parts(this.#followedAppliedIndex, 2))
+      this.#frames.push(decodeFeedFrame({ kind: "items", part }));
   }
 
-  #take(input: FeedInput): void {
+  #processInput(input: FeedInput): void {
     if (this.#step(input).kind === "follow") {
       this.#frames = [];
-      this.#tellAll();
+      this.#sendAllItems();
     }
-    this.#check();
+    this.#checkServedState();
   }
 
   /** As in production, a malformed frame ends the connection. */
@@ -142,34 +145,39 @@ class World {
     }
   }
 
-  #check(): void {
+  #checkServedState(): void {
     const { served } = this.follower;
     if (served === undefined) return assert.equal(this.#position, 0);
     assert.ok(served.position >= this.#position, `from ${this.#position} back to ${served.position}`);
     this.#position = served.position;
     const { position, items } = this.#history.at(served.index);
     assert.equal(served.position, position);
-    assert.deepEqual(rowsOf(served), items);
+    assert.deepEqual(servedRows(served), items);
   }
 }
 
 test("under random faults, a catalog serves the right items at a position that never decreases, and finally catches up", () => {
-  const indexes = fc.array(fc.nat(10), { minLength: replicas, maxLength: replicas });
+  const indexes = fc.array(fc.nat(10), { minLength: replicaCount, maxLength: replicaCount });
   fc.assert(
-    fc.property(entries, indexes, fc.array(action, { maxLength: 60 }), (batches, applied, actions) => {
-      const history = new History();
-      history.add({ kind: "found", rules: latestRules, definition: goods });
-      for (const commands of batches) history.add(...commands);
-      const world = new World(history, applied);
-      for (const each of actions) world.act(each);
-      // Let every replica catch up without new faults. The frames in transit may still contain an earlier gap.
-      for (const _ of history.entries)
-        for (let replica = 0; replica < replicas; replica++) world.apply(replica);
-      while (world.deliver());
-      world.act({ kind: "lose" });
-      while (world.deliver());
-      assert.equal(world.follower.served?.index, history.last.index);
-    }),
+    fc.property(
+      randomEntries,
+      indexes,
+      fc.array(randomAction, { maxLength: 60 }),
+      (batches, applied, actions) => {
+        const history = new History();
+        history.add({ kind: "found", rules: latestRules, definition: goods });
+        for (const commands of batches) history.add(...commands);
+        const world = new World(history, applied);
+        for (const each of actions) world.act(each);
+        // Let every replica catch up without new faults. The frames in transit may still contain an earlier gap.
+        for (const _ of history.entries)
+          for (let replica = 0; replica < replicaCount; replica++) world.apply(replica);
+        while (world.deliver());
+        world.act({ kind: "lose" });
+        while (world.deliver());
+        assert.equal(world.follower.served?.index, history.last.index);
+      },
+    ),
     { numRuns: byDepth(50, 50, 500) },
   );
 });

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { goods, named, order, underKey } from "../../app/fixture.test-support.ts";
+import { goods, idempotencyKeyId, named, order } from "../../app/fixture.test-support.ts";
 import { latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/bytes.ts";
 import { createFeedFollower, type FeedDecision, type FeedFollower, step } from "./feed-follower.ts";
-import { History, inputOf, madeUpRows, rowsOf } from "./history.test-support.ts";
+import { decodeFeedFrame, History, madeUpRows, servedRows } from "./history.test-support.ts";
 
 const silenceMs = 1_000;
 
 /** Builds a history of six entries. The first creates a market with three items. */
-function history(): History {
+function createHistory(): History {
   const history = new History();
   history.add({ kind: "found", rules: latestRules, definition: goods });
-  for (let i = 1; i <= 4; i++) history.add(order(underKey(i), "buy", named("Lamp", 1)));
+  for (let i = 1; i <= 4; i++) history.add(order(idempotencyKeyId(i), "buy", named("Lamp", 1)));
   history.add();
   return history;
 }
@@ -23,13 +23,13 @@ function sendAllItems(follower: FeedFollower, of: History, index: number, itemsP
   let decision: FeedDecision = { kind: "none" };
   for (const part of of.parts(index, itemsPerPart)) {
     assert.equal(decision.kind, "none");
-    decision = step(follower, inputOf({ kind: "items", part }));
+    decision = step(follower, decodeFeedFrame({ kind: "items", part }));
   }
   return decision;
 }
 
 function sendChange(follower: FeedFollower, of: History, index: number): FeedDecision {
-  return step(follower, inputOf({ kind: "change", change: of.change(index) }));
+  return step(follower, decodeFeedFrame({ kind: "change", change: of.change(index) }));
 }
 
 function followedReplica(decision: FeedDecision, follower: FeedFollower): number {
@@ -41,18 +41,18 @@ function followedReplica(decision: FeedDecision, follower: FeedFollower): number
 function assertServes(follower: FeedFollower, of: History, index: number): void {
   const served = present(follower.served, "a served state");
   assert.equal(served.position, of.at(index).position);
-  assert.deepEqual(rowsOf(served), of.at(index).items);
+  assert.deepEqual(servedRows(served), of.at(index).items);
 }
 
 test("a catalog serves nothing until all initial items have arrived, and then serves every change at its position", () => {
-  const of = history();
+  const of = createHistory();
   const follower = createFeedFollower(3, 4, silenceMs);
   assert.equal(follower.replica, 1);
   const [first, last] = of.parts(2, 2);
   assert.ok(first !== undefined && last !== undefined);
-  assert.deepEqual(step(follower, inputOf({ kind: "items", part: first })), { kind: "none" });
+  assert.deepEqual(step(follower, decodeFeedFrame({ kind: "items", part: first })), { kind: "none" });
   assert.equal(follower.served, undefined);
-  const whole = step(follower, inputOf({ kind: "items", part: last }));
+  const whole = step(follower, decodeFeedFrame({ kind: "items", part: last }));
   assert.ok(whole.kind === "advanced" && whole.switched);
   assertServes(follower, of, 2);
   for (const index of [3, 4, 5]) {
@@ -63,18 +63,18 @@ test("a catalog serves nothing until all initial items have arrived, and then se
 });
 
 test("a catalog can start from a market that is not bootstrapped yet, and finds items added later by name", () => {
-  const of = history();
+  const of = createHistory();
   const follower = createFeedFollower(1, 0, silenceMs);
   assert.equal(sendAllItems(follower, of, 0).kind, "advanced");
   assert.equal(sendChange(follower, of, 1).kind, "advanced");
-  of.add({ kind: "add-item", id: underKey(9), item: { name: "Boat", priceMinor: 7, quantity: 1 } });
+  of.add({ kind: "add-item", id: idempotencyKeyId(9), item: { name: "Boat", priceMinor: 7, quantity: 1 } });
   for (const index of [2, 3, 4, 5, 6, 7]) sendChange(follower, of, index);
   assertServes(follower, of, 7);
   assert.equal(follower.served?.items.itemsByName.get("boat")?.id, 4);
 });
 
 test("after a lost connection the catalog follows the next replica, and keeps serving the old state meanwhile", () => {
-  const of = history();
+  const of = createHistory();
   const follower = createFeedFollower(3, 2, silenceMs);
   sendAllItems(follower, of, 3);
   assert.equal(followedReplica(step(follower, { kind: "lost" }), follower), 0);
@@ -84,7 +84,7 @@ test("after a lost connection the catalog follows the next replica, and keeps se
 });
 
 test("after switching replicas, a catalog does not apply the new replica's changes to the old replica's state", () => {
-  const of = history();
+  const of = createHistory();
   const follower = createFeedFollower(3, 0, silenceMs);
   sendAllItems(follower, of, 3);
   step(follower, { kind: "lost" });
@@ -93,7 +93,7 @@ test("after switching replicas, a catalog does not apply the new replica's chang
 });
 
 test("after switching to a lagging replica, a catalog keeps serving its newer state until that replica catches up", () => {
-  const of = history();
+  const of = createHistory();
   const follower = createFeedFollower(2, 0, silenceMs);
   sendAllItems(follower, of, 4);
   step(follower, { kind: "lost" });
@@ -107,17 +107,17 @@ test("after switching to a lagging replica, a catalog keeps serving its newer st
 });
 
 test("a catalog switches replicas if the feed skips or repeats an entry, or interrupts its list of all items", () => {
-  const of = history();
+  const of = createHistory();
   const spoil: ((follower: FeedFollower) => FeedDecision)[] = [
     (follower) => sendChange(follower, of, 4),
     (follower) => sendChange(follower, of, 2),
     (follower) => {
-      step(follower, inputOf({ kind: "items", part: present(of.parts(3, 2)[0], "a part") }));
+      step(follower, decodeFeedFrame({ kind: "items", part: present(of.parts(3, 2)[0], "a part") }));
       return sendChange(follower, of, 4);
     },
     (follower) => {
-      step(follower, inputOf({ kind: "items", part: present(of.parts(3, 2)[0], "a part") }));
-      return step(follower, inputOf({ kind: "items", part: present(of.parts(4, 2)[1], "a part") }));
+      step(follower, decodeFeedFrame({ kind: "items", part: present(of.parts(3, 2)[0], "a part") }));
+      return step(follower, decodeFeedFrame({ kind: "items", part: present(of.parts(4, 2)[1], "a part") }));
     },
   ];
   for (const one of spoil) {
@@ -129,7 +129,7 @@ test("a catalog switches replicas if the feed skips or repeats an entry, or inte
 });
 
 test("a replica may send all items again on the same connection", () => {
-  const of = history();
+  const of = createHistory();
   const follower = createFeedFollower(2, 0, silenceMs);
   sendAllItems(follower, of, 2);
   assert.equal(sendAllItems(follower, of, 5).kind, "advanced");
@@ -137,7 +137,7 @@ test("a replica may send all items again on the same connection", () => {
 });
 
 test("malformed rows do not change the served state", () => {
-  const of = history();
+  const of = createHistory();
   const { index, position } = of.change(3);
   const malformed = [
     madeUpRows([1, "Rope"]),
@@ -151,14 +151,14 @@ test("malformed rows do not change the served state", () => {
     const follower = createFeedFollower(1, 0, silenceMs);
     sendAllItems(follower, of, 2);
     const change = { kind: "change", change: { index, position, rows } } as const;
-    assert.throws(() => step(follower, inputOf(change)), DecodeError);
+    assert.throws(() => step(follower, decodeFeedFrame(change)), DecodeError);
     assertServes(follower, of, 2);
     assert.equal(follower.served?.items.itemsByName.has("boat"), false);
   }
 });
 
 test("a catalog switches replicas when no frame has arrived for longer than the silence timeout", () => {
-  const of = history();
+  const of = createHistory();
   const follower = createFeedFollower(2, 0, silenceMs);
   sendAllItems(follower, of, 2);
   const pass = (ms: number): FeedDecision => step(follower, { kind: "elapsed", ms });
@@ -171,7 +171,7 @@ test("a catalog switches replicas when no frame has arrived for longer than the 
 });
 
 test("the silence timeout doubles while no replica has new changes, but stays short for a replica that sends nothing at all", () => {
-  const of = history();
+  const of = createHistory();
   const follower = createFeedFollower(3, 0, silenceMs);
   const patience = (): number => {
     let ms = 0;
@@ -196,7 +196,7 @@ test("the silence timeout doubles while no replica has new changes, but stays sh
 });
 
 test("when all replicas keep failing, the catalog's pause before reconnecting doubles up to one second", () => {
-  const of = history();
+  const of = createHistory();
   const follower = createFeedFollower(2, 0, silenceMs);
   const pauses: number[] = [];
   for (let i = 0; i < 14; i++) {

@@ -67,10 +67,10 @@ const noAction: FeedDecision = { kind: "none" };
 
 /**
  * The pause before reconnecting, once every replica has failed in turn. It doubles after each further pass over the
- * replicas, up to `roundPauseMsMax`.
+ * replicas, up to `reconnectPauseMsMax`.
  */
-const roundPauseMs = 50;
-const roundPauseMsMax = 1_000;
+const reconnectPauseMs = 50;
+const reconnectPauseMsMax = 1_000;
 /**
  * The silence timeout of an up-to-date feed doubles at most this many times. It grows because silence may only mean
  * that no replica has new entries.
@@ -107,7 +107,7 @@ export function step(follower: FeedFollower, input: FeedInput): FeedDecision {
       follower.silentMs = 0;
       return receiveChange(follower, input.change);
     case "lost":
-      return followNext(follower);
+      return followNextReplica(follower);
     case "elapsed":
       return checkSilence(follower, input.ms);
   }
@@ -124,7 +124,7 @@ export function changeReplicas(
 ): FeedDecision {
   follower.replicas = replicas;
   follower.replica = followed ?? 0;
-  return followed === undefined ? followNext(follower) : noAction;
+  return followed === undefined ? followNextReplica(follower) : noAction;
 }
 
 /** Receives one part of the full item list. A replica that has copied a peer's state resends the list without being asked. */
@@ -139,7 +139,7 @@ function receiveItems(follower: FeedFollower, part: Decoded<FeedItems>): FeedDec
     };
     follower.received = received;
   } else if (received.index !== part.index || received.position !== part.position) {
-    return followNext(follower);
+    return followNextReplica(follower);
   }
   appendRows(received.items, part.rows);
   if (!part.last) return noAction;
@@ -153,7 +153,7 @@ function receiveChange(follower: FeedFollower, change: Decoded<AppliedChange>): 
     received?.complete === true &&
     change.index === received.index + 1 &&
     change.position >= received.position;
-  if (!isNextEntry) return followNext(follower);
+  if (!isNextEntry) return followNextReplica(follower);
   upsertRows(received.items, change.rows);
   received.index = change.index;
   received.position = change.position;
@@ -179,13 +179,13 @@ function checkSilence(follower: FeedFollower, ms: number): FeedDecision {
   if (follower.silentMs <= follower.silenceMs * 2 ** doublings) return noAction;
   // Without a leader, all feeds are silent. Back off, or the catalog would keep switching replicas and refetching all items.
   if (isCurrent) follower.idleFeeds++;
-  return followNext(follower);
+  return followNextReplica(follower);
 }
 
-function followNext(follower: FeedFollower): FeedDecision {
+function followNextReplica(follower: FeedFollower): FeedDecision {
   follower.failedFeeds++;
   const rounds = Math.floor(follower.failedFeeds / follower.replicas);
-  const afterMs = rounds === 0 ? 0 : Math.min(roundPauseMs * 2 ** (rounds - 1), roundPauseMsMax);
+  const afterMs = rounds === 0 ? 0 : Math.min(reconnectPauseMs * 2 ** (rounds - 1), reconnectPauseMsMax);
   follower.replica = (follower.replica + 1) % follower.replicas;
   follower.received = undefined;
   follower.silentMs = -afterMs;

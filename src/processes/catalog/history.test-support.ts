@@ -25,7 +25,7 @@ interface Entry {
 
 export class History {
   readonly #market = emptyMarket();
-  readonly #known = new StoredRowCache(schema);
+  readonly #storedRows = new StoredRowCache(schema);
   /** `entries[i]` is the entry with log index `i`. Entry 0 stands for the empty market. */
   readonly entries: Entry[] = [{ index: logIndex(0), position: position(0), items: [], changed: [] }];
 
@@ -43,9 +43,9 @@ export class History {
   add(...commands: Command[]): Entry {
     const changed: ItemRow[] = [];
     if (commands.length > 0) {
-      const { rows } = apply(this.#market, { at: 0, commands }, this.#known);
+      const { rows } = apply(this.#market, { at: 0, commands }, this.#storedRows);
       changed.push(...changedItems(rows));
-      this.#known.remember(rows);
+      this.#storedRows.remember(rows);
     }
     const entry = {
       index: logIndex(this.entries.length),
@@ -84,7 +84,7 @@ export class History {
 }
 
 /** The rows of the served items. */
-export function rowsOf({ items }: FeedState): ItemRow[] {
+export function servedRows({ items }: FeedState): ItemRow[] {
   const rows = new ByteWriter();
   rows.varint(items.items.length);
   for (const item of items.items) itemsTable.row.write(rows, catalogRow(item));
@@ -92,7 +92,7 @@ export function rowsOf({ items }: FeedState): ItemRow[] {
 }
 
 /** Decodes a frame into the follower's input. */
-export function inputOf(frame: FeedFrame): FeedInput {
+export function decodeFeedFrame(frame: FeedFrame): FeedInput {
   if (frame.kind === "change")
     return { kind: "change", change: { ...frame.change, rows: decodeItems(frame.change.rows) } };
   return { kind: "items", part: { ...frame.part, rows: decodeItems(frame.part.rows) } };

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { goods, named, order, underKey } from "../../app/fixture.test-support.ts";
+import { goods, idempotencyKeyId, named, order } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
@@ -19,17 +19,17 @@ import { decodeItems, History } from "./history.test-support.ts";
 import { startCatalog } from "./main.ts";
 
 const cluster = "c";
-/** Values for the catalog's silence timeout: `neverMs` never expires during a test, and `soonMs` expires quickly. */
-const neverMs = 1_000_000;
-const soonMs = 80;
+/** Values for the catalog's silence timeout: `longSilenceMs` never expires during a test, and `shortSilenceMs` expires quickly. */
+const longSilenceMs = 1_000_000;
+const shortSilenceMs = 80;
 
 /** A front-end's connection to a catalog. */
 class FakeFrontend {
   readonly #dialer: Dialer;
   readonly #connected = Promise.withResolvers<void>();
-  readonly #open = new Map<number, (answered: ReadReply) => void>();
+  readonly #pendingReads = new Map<number, (answered: ReadReply) => void>();
   readonly lost = Promise.withResolvers<void>();
-  #correlationIds = 0;
+  #lastCorrelationId = 0;
 
   constructor(port: number, role: Hello["role"] = "frontend") {
     this.#dialer = new Dialer(
@@ -42,7 +42,7 @@ class FakeFrontend {
         },
         frame: (_kind, body) => {
           for (const answered of serviceFrames.readReplies.read(body))
-            this.#open.get(answered.correlationId)?.(answered);
+            this.#pendingReads.get(answered.correlationId)?.(answered);
         },
         lost: () => this.lost.resolve(),
         refused: () => {},
@@ -52,15 +52,15 @@ class FakeFrontend {
 
   async ask(query: Query, freshness: Freshness = { kind: "stale" }): Promise<ReadReply> {
     await this.#connected.promise;
-    const correlationId = ++this.#correlationIds;
+    const correlationId = ++this.#lastCorrelationId;
     const { promise, resolve } = Promise.withResolvers<ReadReply>();
-    this.#open.set(correlationId, resolve);
+    this.#pendingReads.set(correlationId, resolve);
     const asked = { correlationId, freshness, query };
     this.#dialer.send(readRequests, [asked]);
     return promise;
   }
 
-  async atLeast(at: number, query: Query) {
+  async readAtLeast(at: number, query: Query) {
     const answered = await this.ask(query, { kind: "at-least", position: position(at) });
     assert.ok(answered.kind === "rows", JSON.stringify(answered));
     return { position: answered.position, items: decodeItems(answered.rows) };
@@ -77,7 +77,7 @@ class World {
   readonly events: ProcessEvent[] = [];
   readonly #test: TestContext;
   port = 0;
-  #keys = 0;
+  #lastIdempotencyKey = 0;
 
   constructor(test: TestContext) {
     this.#test = test;
@@ -118,34 +118,34 @@ class World {
     return running;
   }
 
-  asking(role?: Hello["role"]): FakeFrontend {
+  connectFrontend(role?: Hello["role"]): FakeFrontend {
     const asking = new FakeFrontend(this.port, role);
     this.#test.after(() => asking.close());
     return asking;
   }
 
   /** Appends one log entry, which every replica applies. Returns its position. */
-  enter(...commands: Command[]): number {
+  appendEntry(...commands: Command[]): number {
     const entry = this.history.add(...commands);
-    for (const feed of this.feeds) feed.tell();
+    for (const feed of this.feeds) feed.sendLastEntry();
     return entry.position;
   }
 
   buyLamp(): number {
-    return this.enter(order(underKey(++this.#keys), "buy", named("Lamp", 1)));
+    return this.appendEntry(order(idempotencyKeyId(++this.#lastIdempotencyKey), "buy", named("Lamp", 1)));
   }
 
-  get followed(): (string | undefined)[] {
+  get followedReplicas(): (string | undefined)[] {
     return this.events.map((event) => (event.kind === "feed-following" ? event.replica : undefined));
   }
 }
 
-const lamp: Query = { kind: "item", item: "LAMP" };
+const lampQuery: Query = { kind: "item", item: "LAMP" };
 
 test("a catalog has every item when it is ready, and answers all queries about items", async (t) => {
   const world = new World(t);
   await world.openFeeds(3);
-  const running = await world.start(2, neverMs);
+  const running = await world.start(2, longSilenceMs);
   assert.deepEqual(
     world.feeds.map(({ followers }) => followers),
     [0, 1, 0],
@@ -154,28 +154,28 @@ test("a catalog has every item when it is ready, and answers all queries about i
     world.feed(2).hellos.map(({ role, name }) => [role, name]),
     [["catalog", "catalog-2"]],
   );
-  assert.deepEqual(world.followed, ["order-2"]);
+  assert.deepEqual(world.followedReplicas, ["order-2"]);
   assert.equal(running.status().position, 1);
-  const asking = world.asking();
+  const asking = world.connectFrontend();
   const { items } = world.history.last;
-  const named = async (query: Query) => (await asking.atLeast(1, query)).items;
-  assert.deepEqual(await named(lamp), [items[0]]);
+  const named = async (query: Query) => (await asking.readAtLeast(1, query)).items;
+  assert.deepEqual(await named(lampQuery), [items[0]]);
   assert.deepEqual(await named({ kind: "item", item: 2 }), [items[1]]);
   assert.deepEqual(await named({ kind: "item", item: "Unknown" }), []);
   assert.deepEqual(await named({ kind: "items", after: 0, limit: 9 }), items);
   assert.deepEqual(await named({ kind: "items", after: 1, limit: 1 }), [items[1]]);
   assert.deepEqual(await named({ kind: "items", topic: "home", after: 0, limit: 9 }), [items[0]]);
   assert.deepEqual(await named({ kind: "items", q: "LONG", after: 0, limit: 9 }), [items[1]]);
-  assert.deepEqual(await asking.atLeast(1, { kind: "position" }), { position: 1, items: [] });
+  assert.deepEqual(await asking.readAtLeast(1, { kind: "position" }), { position: 1, items: [] });
 });
 
 test("a read with a minimum position waits until the catalog reaches it, while a read that allows stale data is answered at once", async (t) => {
   const world = new World(t);
   await world.openFeeds(1);
-  await world.start(1, neverMs);
-  const asking = world.asking();
-  const later = asking.atLeast(3, lamp);
-  const now = await asking.ask(lamp);
+  await world.start(1, longSilenceMs);
+  const asking = world.connectFrontend();
+  const later = asking.readAtLeast(3, lampQuery);
+  const now = await asking.ask(lampQuery);
   assert.ok(now.kind === "rows" && now.position === 1);
   assert.equal(world.buyLamp(), 2);
   assert.equal(world.buyLamp(), 3);
@@ -187,40 +187,40 @@ test("a read with a minimum position waits until the catalog reaches it, while a
 test("a catalog refuses requests for orders or the latest state, and serves only front-ends", async (t) => {
   const world = new World(t);
   await world.openFeeds(1);
-  await world.start(1, neverMs);
-  const asking = world.asking();
+  await world.start(1, longSilenceMs);
+  const asking = world.connectFrontend();
   const refused = { kind: "failed", code: "not-leader" };
-  assert.partialDeepStrictEqual(await asking.ask(lamp, { kind: "latest" }), refused);
+  assert.partialDeepStrictEqual(await asking.ask(lampQuery, { kind: "latest" }), refused);
   assert.partialDeepStrictEqual(await asking.ask({ kind: "order", number: 0 }), refused);
   assert.partialDeepStrictEqual(await asking.ask({ kind: "orders", limit: 1 }), refused);
-  await world.asking("catalog").lost.promise;
+  await world.connectFrontend("catalog").lost.promise;
 });
 
 test("when its replica fails, a catalog keeps serving and follows the next replica", async (t) => {
   const world = new World(t);
   await world.openFeeds(3);
-  await world.start(3, neverMs);
-  const asking = world.asking();
+  await world.start(3, longSilenceMs);
+  const asking = world.connectFrontend();
   world.buyLamp();
-  await asking.atLeast(2, lamp);
+  await asking.readAtLeast(2, lampQuery);
   await world.feed(3).close();
-  const served = await asking.ask(lamp);
+  const served = await asking.ask(lampQuery);
   assert.ok(served.kind === "rows" && served.position === 2);
   const at = world.buyLamp();
-  assert.equal((await asking.atLeast(at, lamp)).position, at);
-  assert.deepEqual(world.followed, ["order-3", "order-1"]);
+  assert.equal((await asking.readAtLeast(at, lampQuery)).position, at);
+  assert.deepEqual(world.followedReplicas, ["order-3", "order-1"]);
 });
 
 test("a catalog switches away from a silent replica, and is not delayed by a second silent replica", async (t) => {
   const world = new World(t);
   await world.openFeeds(3);
-  await world.start(1, soonMs);
-  const asking = world.asking();
+  await world.start(1, shortSilenceMs);
+  const asking = world.connectFrontend();
   world.feed(1).silent = true;
   world.feed(2).silent = true;
   const at = world.buyLamp();
-  assert.equal((await asking.atLeast(at, lamp)).position, at);
-  assert.ok(world.followed.includes("order-3"));
+  assert.equal((await asking.readAtLeast(at, lampQuery)).position, at);
+  assert.ok(world.followedReplicas.includes("order-3"));
 });
 
 test("a starting catalog does not become ready until it has received all items", async (t) => {
@@ -228,7 +228,7 @@ test("a starting catalog does not become ready until it has received all items",
   await world.openFeeds(1);
   world.feed(1).silent = true;
   let ready = false;
-  const starting = world.start(1, soonMs).then((running) => {
+  const starting = world.start(1, shortSilenceMs).then((running) => {
     ready = true;
     return running;
   });
@@ -243,7 +243,7 @@ test("if its port is in use, a catalog fails to start and disconnects from its r
   const world = new World(t);
   await world.openFeeds(1);
   const { port } = world.feed(1).address;
-  await assert.rejects(world.start(1, neverMs, port), { code: "EADDRINUSE" });
+  await assert.rejects(world.start(1, longSilenceMs, port), { code: "EADDRINUSE" });
   while (world.feed(1).followers > 0) await new Promise(setImmediate);
 });
 
@@ -251,19 +251,19 @@ test("a catalog reports the position that its readers wait for, but only to a re
   const world = new World(t);
   await world.openFeeds(2);
   world.feed(1).asksForAwaited = false;
-  await world.start(1, neverMs);
-  const asking = world.asking();
+  await world.start(1, longSilenceMs);
+  const asking = world.connectFrontend();
   const next = world.history.last.position + 1;
-  const first = asking.atLeast(next, lamp);
-  await asking.ask(lamp);
+  const first = asking.readAtLeast(next, lampQuery);
+  await asking.ask(lampQuery);
   world.buyLamp();
   await first;
   assert.deepEqual(world.feed(1).awaited, []);
   await world.feed(1).close();
   const { awaited } = world.feed(2);
-  while (awaited.length < 1) await asking.ask(lamp);
-  const second = asking.atLeast(next + 1, lamp);
-  while (awaited.length < 2) await asking.ask(lamp);
+  while (awaited.length < 1) await asking.ask(lampQuery);
+  const second = asking.readAtLeast(next + 1, lampQuery);
+  while (awaited.length < 2) await asking.ask(lampQuery);
   world.buyLamp();
   await second;
   assert.deepEqual(awaited, [next, next + 1]);

@@ -7,7 +7,7 @@
 import { assert } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
-import { type Acceptor, Listener } from "../../lib/net/listener.ts";
+import { type ConnectionHandler, Listener } from "../../lib/net/listener.ts";
 import type { CatalogConfig, ProcessHost, RunningProcess } from "../../protocol/process.ts";
 import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
 import { createRequester } from "../../protocol/reads/frame-batcher.ts";
@@ -83,7 +83,7 @@ function acceptFrontend(
   cluster: string,
   readHost: CatalogReadHost,
   feed: FeedClient,
-): Acceptor {
+): ConnectionHandler {
   return acceptAfterHello(connection, cluster, ({ role, id }) => {
     if (role !== "frontend") throw new DecodeError(`a catalog does not serve peers of role ${role}`);
     const requester = createRequester(connection);

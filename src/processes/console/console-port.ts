@@ -28,7 +28,7 @@ export class ConsolePort {
   readonly #program: ConsoleProgram;
   #child: ChildProcess | undefined;
   #isReady = false;
-  #waiting: Socket[] = [];
+  #waitingSockets: Socket[] = [];
 
   private constructor(server: Server, program: ConsoleProgram) {
     this.#server = server;
@@ -55,11 +55,11 @@ export class ConsolePort {
   #accept(socket: Socket): void {
     // The browser may disconnect while the connection waits.
     socket.on("error", () => undefined);
-    if (this.#waiting.length >= waitingConnectionsMax) {
+    if (this.#waitingSockets.length >= waitingConnectionsMax) {
       socket.destroy();
       return;
     }
-    this.#waiting.push(socket);
+    this.#waitingSockets.push(socket);
     if (this.#child === undefined) this.#start();
     else if (this.#isReady) this.#handOverConnections();
   }
@@ -83,14 +83,14 @@ export class ConsolePort {
       if (this.#child !== child) return;
       this.#child = undefined;
       this.#isReady = false;
-      for (const socket of this.#waiting.splice(0)) socket.destroy();
+      for (const socket of this.#waitingSockets.splice(0)) socket.destroy();
     };
     child.once("exit", ended);
     child.once("error", ended);
   }
 
   #handOverConnections(): void {
-    for (const socket of this.#waiting.splice(0)) {
+    for (const socket of this.#waitingSockets.splice(0)) {
       this.#child?.send(connectionMessage, socket, (error) => {
         if (error !== null) socket.destroy();
       });

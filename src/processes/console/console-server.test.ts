@@ -13,7 +13,7 @@ const rights = { control: false, lab: false };
  * Starts a console server with a fake market. Returns a function that sends a request to the console, and resolves to
  * the reply's status, headers and body.
  */
-async function serve(
+async function startConsoleServer(
   t: TestContext,
   asked: string[],
   control = false,
@@ -59,7 +59,7 @@ const authorization = `Bearer ${token}`;
 
 test("the console's API requires the token, a local Host header and the page's own origin", async (t) => {
   const asked: string[] = [];
-  const send = await serve(t, asked);
+  const send = await startConsoleServer(t, asked);
   assert.equal((await send("/api/market/stocks")).status, 401);
   assert.equal((await send("/api/market/stocks", { authorization: "Bearer other" })).status, 401);
   assert.equal((await send("/", { host: "rebound.example:80" })).status, 403);
@@ -74,26 +74,26 @@ test("the console's API requires the token, a local Host header and the page's o
 
 test("a read-only console refuses changes and fault injection", async (t) => {
   const asked: string[] = [];
-  const send = await serve(t, asked);
+  const send = await startConsoleServer(t, asked);
   for (const method of ["POST", "PATCH", "DELETE"])
     assert.equal((await send("/api/market/orders", { authorization }, method)).status, 403);
   assert.equal((await send("/api/lab/fault", { authorization }, "POST")).status, 403);
   assert.deepEqual(asked, []);
-  const control = await serve(t, asked, true);
+  const control = await startConsoleServer(t, asked, true);
   assert.equal((await control("/api/market/orders", { authorization }, "POST")).status, 200);
   assert.equal((await control("/api/lab/fault", { authorization }, "POST")).status, 403);
   assert.deepEqual(asked, ["POST orders"]);
 });
 
 test("the console's refusals use Bazaar's error format, so the page can distinguish them from a proxy's errors", async (t) => {
-  const send = await serve(t, []);
+  const send = await startConsoleServer(t, []);
   const { status, text } = await send("/api/market/orders", {}, "POST");
   assert.ok(isBazaarError(JSON.parse(text).error, status), text);
 });
 
 test('the console does not forward a request whose path uses ".." to escape the market\'s /api prefix', async (t) => {
   const asked: string[] = [];
-  const send = await serve(t, asked);
+  const send = await startConsoleServer(t, asked);
   for (const path of ["../buy", "%2e%2e/buy", "..\\buy", "orders/../../buy?q=a"])
     assert.equal((await send(`/api/market/${path}`, { authorization })).status, 404, path);
   assert.deepEqual(asked, []);
@@ -114,7 +114,7 @@ test("the console never forwards requests that manage API keys, access or webhoo
   ];
   for (const resource of ["stocks", "keys"]) {
     const asked: string[] = [];
-    const send = await serve(t, asked, true, undefined, resource);
+    const send = await startConsoleServer(t, asked, true, undefined, resource);
     const ofKeys = ["GET keys", "POST keys"];
     const own = [
       `PATCH ${resource}/7`,
@@ -135,7 +135,7 @@ test("the console never forwards requests that manage API keys, access or webhoo
 
 test("the console refuses a request body over 64 MiB with 413, and does not forward the request", async (t) => {
   const asked: string[] = [];
-  const send = await serve(t, asked, true);
+  const send = await startConsoleServer(t, asked, true);
   const small = Buffer.alloc(5 * 1024 * 1024);
   assert.equal((await send("/api/market/stocks/import", { authorization }, "POST", small)).status, 200);
   const large = Buffer.alloc(64 * 1024 * 1024 + 1);
@@ -146,13 +146,13 @@ test("the console refuses a request body over 64 MiB with 413, and does not forw
 });
 
 test("a CSV export downloaded through the console keeps its byte order mark", async (t) => {
-  const send = await serve(t, [], false, () => new Response("\ufeffname\r\nBrötchen\r\n"));
+  const send = await startConsoleServer(t, [], false, () => new Response("\ufeffname\r\nBrötchen\r\n"));
   const { text } = await send("/api/market/stocks?format=csv", { authorization });
   assert.equal(text, "\ufeffname\r\nBrötchen\r\n");
 });
 
 test("the console answers 404 to requests for source files and build output", async (t) => {
-  const send = await serve(t, []);
+  const send = await startConsoleServer(t, []);
   for (const path of ["/src/ui/console/main.tsx", "/dist/office.html", "/../package.json"]) {
     const { status, headers } = await send(path);
     assert.equal(status, 404, path);

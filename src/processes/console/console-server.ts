@@ -4,12 +4,12 @@
  * allow, whatever the page sends.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import type { Frame, Rights } from "../../ui/model/frames.ts";
+import type { ConsolePermissions, Frame } from "../../ui/model/frames.ts";
 import type { MarketRequest } from "../supervisor/control/running-market.ts";
 import { hasLoopbackHostAndOrigin, hasToken } from "./access.ts";
 import type { LiveMarket } from "./live-market.ts";
 import { BodyTooLarge, isAllowedConsoleCall, proxyToMarket, readBody } from "./market-proxy.ts";
-import { consolePage, playgroundPage, recordingPage } from "./pages.ts";
+import { buildRecordingPage, readConsolePage, readPlaygroundPage } from "./pages.ts";
 
 /**
  * Handles a fault-injection request (`--lab` only), and returns its JSON reply. On failure it throws an `Error`, whose
@@ -19,7 +19,7 @@ export type LabRequest = (path: string, body: unknown) => Promise<unknown>;
 
 export interface ConsoleServerOptions {
   readonly token: string;
-  readonly rights: Rights;
+  readonly rights: ConsolePermissions;
   /** The path segment under which the API serves the market's items, such as `stocks`. */
   readonly resource: string;
   readonly live: LiveMarket;
@@ -81,9 +81,9 @@ async function serveApi(
 ): Promise<void> {
   const { rights, resource, live, market, trace, lab } = options;
   if (path === "stream") return streamFrames(live, response);
-  if (path === "recording") return sendJson(response, 200, live.recording());
+  if (path === "recording") return sendJson(response, 200, live.buildRecording());
   if (path === "recording-file")
-    return sendJson(response, 200, { html: await recordingPage(live.recording()) });
+    return sendJson(response, 200, { html: await buildRecordingPage(live.buildRecording()) });
   const [, order] = /^trace\/(\d{1,15})$/.exec(path) ?? [];
   if (order !== undefined) return sendJson(response, 200, await trace(Number(order)));
   if (path.startsWith("market/")) {
@@ -139,7 +139,7 @@ async function serve(
   }
   if (request.method !== "GET" || !screenPath.test(path))
     return sendError(response, 404, "There is no such page.");
-  const html = await (path === "/playground" ? playgroundPage() : consolePage());
+  const html = await (path === "/playground" ? readPlaygroundPage() : readConsolePage());
   response.setHeader("content-security-policy", pagePolicy);
   response.setHeader("content-type", "text/html; charset=utf-8");
   response.end(html);

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { clusterOf } from "../../ui/model/cluster.test-support.ts";
+import { makeClusterStatus } from "../../ui/model/cluster.test-support.ts";
 import type { Frame } from "../../ui/model/frames.ts";
 import { ControlServer } from "../supervisor/control/control-server.ts";
 import { writeSupervisorFile } from "../supervisor/data-directory/supervisor-file.ts";
@@ -13,7 +13,7 @@ import { LiveMarket } from "./live-market.ts";
 async function startSupervisor(directory: string): Promise<ControlServer> {
   const socket = join(directory, "control.sock");
   const server = await ControlServer.open(socket, {
-    request: async () => ({ kind: "status", cluster: clusterOf() }),
+    request: async () => ({ kind: "status", cluster: makeClusterStatus() }),
     watched: () => undefined,
   });
   writeSupervisorFile(directory, { pid: process.pid, run: "run", socket, url: "http://127.0.0.1:9" });

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { countOrders } from "../../storage/sqlite/order-history.ts";
-import type { Frame, ShownEvent, TimedOrder } from "../../ui/model/frames.ts";
+import type { FormattedEvent, Frame, TimedOrder } from "../../ui/model/frames.ts";
 import type { RecordedEvent, Recording } from "../../ui/model/recording.ts";
 import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
 import { askStatus, watchSupervisor } from "../supervisor/control/control-client.ts";
@@ -20,7 +20,7 @@ import { OrderLatencyMeter, OrderRateMeter } from "./samples.ts";
  */
 export interface EventReader {
   add(event: TimelineEvent, nowMs: number): void;
-  take(nowMs: number): readonly ShownEvent[];
+  take(nowMs: number): readonly FormattedEvent[];
 }
 
 export interface LiveMarketOptions {
@@ -41,7 +41,7 @@ const statusEveryMs = 1_000;
  * `/metrics` is fetched only once per this many chart samples, because latencies change slowly, and each fetch queries
  * every process.
  */
-const metricsEverySamples = 2;
+const samplesPerMetricsFetch = 2;
 const unfollowAfterMs = 10_000;
 /** The interval at which a stopped market is checked for a restart. */
 const reconnectIntervalMs = 1_000;
@@ -67,11 +67,11 @@ export class LiveMarket {
   readonly #listeners = new Set<Listener>();
   readonly #observers = new Set<Listener>();
   /** The latest frame of each kind, for the kinds where a new frame supersedes the previous one. */
-  readonly #latest = new Map<Frame["kind"], Frame>();
-  #retained: Frame[] = [];
+  readonly #latestFrameByKind = new Map<Frame["kind"], Frame>();
+  #retainedFrames: Frame[] = [];
   /** Aborting this stops watching the market. It is `undefined` while the market is not being watched. */
   #stop: AbortController | undefined;
-  #unfollow: NodeJS.Timeout | undefined;
+  #unfollowTimer: NodeJS.Timeout | undefined;
 
   constructor(options: LiveMarketOptions) {
     this.#options = options;
@@ -80,7 +80,7 @@ export class LiveMarket {
   /** Calls `listener` with the retained frames, and then with every new frame. Returns a function that unsubscribes. */
   subscribe(listener: Listener): () => void {
     listener({ ...this.#options.first, at: Date.now() });
-    for (const frame of [...this.#latest.values(), ...this.#retained]) listener(frame);
+    for (const frame of [...this.#latestFrameByKind.values(), ...this.#retainedFrames]) listener(frame);
     this.#listeners.add(listener);
     if (this.#stop === undefined) void this.#follow();
     return () => {
@@ -94,8 +94,8 @@ export class LiveMarket {
    * leaving a gap in the charts.
    */
   #unfollowLater(): void {
-    clearTimeout(this.#unfollow);
-    this.#unfollow = setTimeout(() => {
+    clearTimeout(this.#unfollowTimer);
+    this.#unfollowTimer = setTimeout(() => {
       if (this.#listeners.size > 0) return;
       this.#stop?.abort();
       this.#stop = undefined;
@@ -104,23 +104,23 @@ export class LiveMarket {
 
   /** Returns the client-side timing of an order, if the console has recorded it. */
   orderTiming(number: number): TimedOrder | undefined {
-    const orders = this.#retained.flatMap((frame) => (frame.kind === "orders" ? frame.orders : []));
+    const orders = this.#retainedFrames.flatMap((frame) => (frame.kind === "orders" ? frame.orders : []));
     return orders.findLast((order) => order.number === number);
   }
 
   /** Formats logged events for display on the console's page. */
-  describe(events: readonly TimelineEvent[]): readonly ShownEvent[] {
+  describeEvents(events: readonly TimelineEvent[]): readonly FormattedEvent[] {
     const reader = this.#options.readEvents(undefined);
     for (const event of events) reader.add(event, 0);
     return reader.take(Number.POSITIVE_INFINITY);
   }
 
   /** Builds a recording of the market's history from the logs of all processes and a replica's database. */
-  recording(): Recording {
+  buildRecording(): Recording {
     const { directory, first } = this.#options;
     const events = readLoggedEvents(join(directory, "logs")).slice(-recordedEventsMax);
     const shown = events.flatMap((event): readonly RecordedEvent[] => {
-      const [description] = this.describe([event]);
+      const [description] = this.describeEvents([event]);
       return description === undefined ? [] : [{ ...description, event: event.event }];
     });
     const times = shown.map(({ at }) => at);
@@ -141,22 +141,22 @@ export class LiveMarket {
 
   publish(frame: Frame): void {
     if (frame.kind === "events" || frame.kind === "sample" || frame.kind === "orders") {
-      const others = this.#retained.filter(({ kind }) => kind === frame.kind).length;
+      const others = this.#retainedFrames.filter(({ kind }) => kind === frame.kind).length;
       const max = frame.kind === "sample" ? retainedSamplesMax : retainedEventsMax;
-      const oldest = others < max ? -1 : this.#retained.findIndex(({ kind }) => kind === frame.kind);
-      if (oldest >= 0) this.#retained.splice(oldest, 1);
-      this.#retained.push(frame);
+      const oldest = others < max ? -1 : this.#retainedFrames.findIndex(({ kind }) => kind === frame.kind);
+      if (oldest >= 0) this.#retainedFrames.splice(oldest, 1);
+      this.#retainedFrames.push(frame);
     } else {
-      if (frame.kind === "status") this.#latest.delete("ended");
-      this.#latest.set(frame.kind, frame);
+      if (frame.kind === "status") this.#latestFrameByKind.delete("ended");
+      this.#latestFrameByKind.set(frame.kind, frame);
     }
     for (const listener of [...this.#observers, ...this.#listeners]) listener(frame);
   }
 
   #publishPastEvents(): void {
-    const known = this.#retained.findLast((frame) => frame.kind === "events")?.at ?? 0;
+    const known = this.#retainedFrames.findLast((frame) => frame.kind === "events")?.at ?? 0;
     const logged = readLoggedEvents(join(this.#options.directory, "logs"));
-    const events = this.describe(logged.filter(({ at }) => at > known)).slice(-pastEventsMax);
+    const events = this.describeEvents(logged.filter(({ at }) => at > known)).slice(-pastEventsMax);
     if (events.length > 0) this.publish({ kind: "events", at: events.at(-1)?.at ?? 0, events });
   }
 
@@ -165,7 +165,7 @@ export class LiveMarket {
    * They have no latencies, which are not stored.
    */
   #publishPastOrderRate(): void {
-    const known = this.#retained.findLast(({ kind }) => kind === "sample")?.at ?? 0;
+    const known = this.#retainedFrames.findLast(({ kind }) => kind === "sample")?.at ?? 0;
     const now = Date.now();
     const times = evenlySpacedTimes(
       Math.max(known, now - retainedSamplesMax * statusEveryMs),
@@ -189,7 +189,7 @@ export class LiveMarket {
     for (let isFirst = true; !stop.signal.aborted; isFirst = false) {
       await this.#watch(stop.signal, isFirst);
       if (stop.signal.aborted) return;
-      if (!this.#latest.has("ended")) this.publish({ kind: "ended", at: Date.now() });
+      if (!this.#latestFrameByKind.has("ended")) this.publish({ kind: "ended", at: Date.now() });
       await sleep(reconnectIntervalMs, undefined, { signal: stop.signal, ref: false }).catch(() => undefined);
     }
   }
@@ -237,7 +237,7 @@ export class LiveMarket {
     }
   }
 
-  #publishEvents(events: readonly ShownEvent[], pollStatus: () => Promise<void>): void {
+  #publishEvents(events: readonly FormattedEvent[], pollStatus: () => Promise<void>): void {
     if (events.length === 0) return;
     this.publish({ kind: "events", at: events.at(-1)?.at ?? Date.now(), events });
     // After a notable event, fetch the cluster status at once instead of waiting for the next poll.
@@ -267,7 +267,7 @@ export class LiveMarket {
         for (const { orders } of replicas) if (orders !== undefined) flow.recordTotal(orders, at);
         if (at - sampledAt < statusEveryMs * 0.9) return;
         sampledAt = at;
-        if (samples++ % metricsEverySamples === 0) {
+        if (samples++ % samplesPerMetricsFetch === 0) {
           latencies = latency.take(await this.#options.metrics().catch(() => undefined));
         }
         this.publish({ kind: "sample", at, sample: { ...flow.take(at, replicas.length > 0), ...latencies } });

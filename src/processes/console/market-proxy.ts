@@ -46,7 +46,7 @@ export async function readBody(request: IncomingMessage): Promise<Buffer> {
  * Extracts the order from a reply to `POST /orders`, and adds the request's timing. Returns `undefined` if the reply
  * cannot be parsed.
  */
-function timedOrder(text: string, sentAt: number, tookMs: number): TimedOrder | undefined {
+function parseTimedOrder(text: string, sentAt: number, tookMs: number): TimedOrder | undefined {
   try {
     const { data } = JSON.parse(text) as { data: { number: number; name?: string; quantity?: number } };
     const { number, name = "several items", quantity = 0 } = data;
@@ -136,7 +136,7 @@ export async function proxyToMarket(
   const text = hideHolds ? withoutHoldIds(content.toString()) : content.toString();
   const tookMs = performance.now() - started;
   if (method === "POST" && path === "orders" && reply.ok) {
-    const order = timedOrder(text, sentAt, tookMs);
+    const order = parseTimedOrder(text, sentAt, tookMs);
     if (order !== undefined) placed(order);
   }
   for (const name of forwardedResponseHeaders) {

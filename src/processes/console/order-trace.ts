@@ -104,6 +104,6 @@ export async function traceOrder(
     holders: leader === undefined ? [] : leaseHolders(past, leader, appended),
     ...(timing !== undefined && { timing }),
     replicas: position === undefined ? [] : live.commits.timesOf(position),
-    events: live.describe(past.filter(({ at }) => at >= from && at <= to)),
+    events: live.describeEvents(past.filter(({ at }) => at >= from && at <= to)),
   };
 }

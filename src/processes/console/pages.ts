@@ -12,19 +12,19 @@ async function readPage(name: string): Promise<string> {
   }
 }
 
-export const consolePage = (): Promise<string> => readPage("console.html");
+export const readConsolePage = (): Promise<string> => readPage("console.html");
 
 /**
  * Reads the playground's page, which the console serves because the lessons link to it. scripts/playground/build.ts
  * builds it.
  */
-export const playgroundPage = (): Promise<string> => readPage("playground.html");
+export const readPlaygroundPage = (): Promise<string> => readPage("playground.html");
 
 /**
  * Returns a self-contained HTML file that replays a recording without a server, for example to attach to an incident
  * report.
  */
-export async function recordingPage(recording: Recording): Promise<string> {
+export async function buildRecordingPage(recording: Recording): Promise<string> {
   const html = await readPage("recording.html");
   // Escape "<", so that text in the recording cannot close the <script> element.
   const json = JSON.stringify(recording).replaceAll("<", "\\u003c");

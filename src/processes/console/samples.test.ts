@@ -25,7 +25,7 @@ test("a pause between orders is reported as a gap only if orders were arriving s
   assert.equal(flow.take(4_000, true).gapMs, 1_500);
 });
 
-const page = (counts: readonly number[]): string =>
+const metricsPage = (counts: readonly number[]): string =>
   ["0.001", "0.01", "0.1", "+Inf"]
     .map((le, i) => {
       const labels = `process="frontend-1",role="frontend",route="POST /orders",le="${le}"`;
@@ -36,10 +36,14 @@ const page = (counts: readonly number[]): string =>
 test("latencies are computed from the difference between two metrics scrapes, even across a restart", () => {
   const latency = new OrderLatencyMeter();
   const unknown = { p50Ms: null, p99Ms: null };
-  assert.deepEqual(latency.take(page([5, 5, 5, 5])), unknown);
-  assert.deepEqual(latency.take(page([5, 105, 105, 105])), { p50Ms: 5.5, p99Ms: 9.91 });
-  assert.deepEqual(latency.take(page([5, 105, 105, 105])), unknown, "no orders");
-  assert.deepEqual(latency.take(page([0, 0, 10, 10])), { p50Ms: 55, p99Ms: 99.1 }, "counted from zero");
+  assert.deepEqual(latency.take(metricsPage([5, 5, 5, 5])), unknown);
+  assert.deepEqual(latency.take(metricsPage([5, 105, 105, 105])), { p50Ms: 5.5, p99Ms: 9.91 });
+  assert.deepEqual(latency.take(metricsPage([5, 105, 105, 105])), unknown, "no orders");
+  assert.deepEqual(
+    latency.take(metricsPage([0, 0, 10, 10])),
+    { p50Ms: 55, p99Ms: 99.1 },
+    "counted from zero",
+  );
   assert.deepEqual(latency.take(undefined), unknown);
-  assert.deepEqual(latency.take(page([0, 0, 20, 20])), unknown, "the page before is missing");
+  assert.deepEqual(latency.take(metricsPage([0, 0, 20, 20])), unknown, "the page before is missing");
 });

@@ -11,23 +11,23 @@ import type { Sample } from "../../ui/model/frames.ts";
  * The minimum rate, in orders per second, at which a pause between two orders is reported as a gap. At lower rates,
  * pauses are normal.
  */
-const steadyRate = 5;
+const steadyOrdersPerSecondMin = 5;
 
 export class OrderRateMeter {
   /** The total number of orders in the market, as last reported by a replica. */
   #total: number | undefined;
   #totalBefore: number | undefined;
-  #lastAt: number | undefined;
+  #lastIncreaseAt: number | undefined;
   #gapMs = 0;
   #sampledAt: number | undefined;
-  #rateBefore = 0;
+  #decayingPeakRate = 0;
 
   /** Records the total number of orders that a replica reported at `at`, in Unix milliseconds. */
   recordTotal(orders: number, at: number): void {
     if (this.#total !== undefined && orders <= this.#total) return;
-    if (this.#lastAt !== undefined) this.#gapMs = Math.max(this.#gapMs, at - this.#lastAt);
+    if (this.#lastIncreaseAt !== undefined) this.#gapMs = Math.max(this.#gapMs, at - this.#lastIncreaseAt);
     this.#total = orders;
-    this.#lastAt = at;
+    this.#lastIncreaseAt = at;
   }
 
   /**
@@ -44,10 +44,10 @@ export class OrderRateMeter {
       return { at, ordersPerSecond: null, gapMs: null };
     }
     const rate = ((total - before) * 1_000) / Math.max(1, at - since);
-    const isSteady = this.#rateBefore >= steadyRate;
+    const isSteady = this.#decayingPeakRate >= steadyOrdersPerSecondMin;
     // Let the remembered rate decay slowly. Traffic then still counts as steady when a failover ends, so the failover's
     // pause is reported.
-    this.#rateBefore = Math.max(rate, this.#rateBefore * 0.8);
+    this.#decayingPeakRate = Math.max(rate, this.#decayingPeakRate * 0.8);
     return { at, ordersPerSecond: rate, gapMs: isSteady && gapMs > 0 ? gapMs : null };
   }
 }
@@ -60,7 +60,7 @@ type Buckets = ReadonlyMap<number, number>;
 const durationBucketPattern = /^bazaar_http_request_duration_seconds_bucket\{(.*)\} (\d+)$/;
 
 /** Parses the latency histograms of `POST /orders` from the text of `/metrics`, keyed by process name. */
-function orderBuckets(metrics: string): ReadonlyMap<string, Buckets> {
+function parseOrderHistograms(metrics: string): ReadonlyMap<string, Buckets> {
   const found = new Map<string, Map<number, number>>();
   for (const line of metrics.split("\n")) {
     const [, labels = "", count = ""] = durationBucketPattern.exec(line) ?? [];
@@ -94,16 +94,16 @@ function percentile(counts: readonly (readonly [number, number])[], share: numbe
 
 /** Computes the latency percentiles of the orders placed between two scrapes of `/metrics`. */
 export class OrderLatencyMeter {
-  #before: ReadonlyMap<string, Buckets> | undefined;
+  #previousHistograms: ReadonlyMap<string, Buckets> | undefined;
 
   /**
    * Returns the p50 and p99 latencies since the previous call. Both are `null` if `metrics` is `undefined`, which means
    * that the market did not answer.
    */
   take(metrics: string | undefined): Pick<Sample, "p50Ms" | "p99Ms"> {
-    const before = this.#before;
-    const now = metrics === undefined ? undefined : orderBuckets(metrics);
-    this.#before = now;
+    const before = this.#previousHistograms;
+    const now = metrics === undefined ? undefined : parseOrderHistograms(metrics);
+    this.#previousHistograms = now;
     const unknown = { p50Ms: null, p99Ms: null };
     if (now === undefined || before === undefined) return unknown;
     const sums = new Map<number, number>();

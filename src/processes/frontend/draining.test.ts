@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { describe, test } from "node:test";
-import { changeLimits } from "../../api/http/request/limits.ts";
+import { changeFeedLimits } from "../../api/http/request/limits.ts";
 import { liveLimits } from "../../api/routes/live/limits.ts";
-import { openPage } from "../../api/routes/live/page.test-support.ts";
+import { openLiveStream } from "../../api/routes/live/page.test-support.ts";
 import { until, worldFor } from "./testing/fake-world.test-support.ts";
 
 Object.assign(liveLimits, { checkMs: 20 });
-Object.assign(changeLimits, { drainingWaitMs: 20 });
+Object.assign(changeFeedLimits, { drainingWaitMs: 20 });
 
 describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
   test("reports not ready and closes each connection after its reply, until draining is cancelled", async (t) => {
@@ -46,11 +46,11 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
 
   test("closes its open live streams, and closes each new live stream after its first event", async (t) => {
     const { url, setDraining } = await worldFor(t);
-    const earlier = await openPage(`${url}/live?name=FishCo`);
+    const earlier = await openLiveStream(`${url}/live?name=FishCo`);
     const event = await earlier.next();
     setDraining(true);
     assert.equal(await earlier.next(), undefined);
-    const later = await openPage(`${url}/live?name=FishCo`);
+    const later = await openLiveStream(`${url}/live?name=FishCo`);
     assert.deepEqual([await later.next(), await later.next()], [event, undefined]);
   });
 

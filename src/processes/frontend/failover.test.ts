@@ -10,8 +10,8 @@ import { orderTimes } from "../../protocol/request-deadlines.ts";
 import { startFrontend } from "./main.ts";
 import type { FakeReplica } from "./testing/fake-replica.test-support.ts";
 import {
-  call,
   cluster,
+  fetchAnswer,
   post,
   startWorld,
   stocks,
@@ -32,11 +32,11 @@ describe("during a failover", () => {
   }
 
   test("an order that the old leader applied but did not answer is resent, answered, and executed only once", async () => {
-    replica(3).mute = true;
+    replica(3).dropsReplies = true;
     const before = world.market.orders.length;
     const placing = post(`${world.url}/orders`, { name: "FishCo", quantity: 1 });
     await until("the old leader applied the order", () => world.market.orders.length === before + 1);
-    replica(3).mute = false;
+    replica(3).dropsReplies = false;
     replica(3).lead(1, undefined, false);
     replica(3).disconnect();
     replica(2).lead(2, 2, true);
@@ -45,14 +45,14 @@ describe("during a failover", () => {
     assert.equal(placed.body.data.order_number, before);
     assert.equal(world.market.orders.length, before + 1);
     await until("the resend was told", () => world.events.some(({ kind }) => kind === "orders-resent"));
-    assert.equal((await call(`${world.url}/leader`)).body.data.leader, "order-2");
+    assert.equal((await fetchAnswer(`${world.url}/leader`)).body.data.leader, "order-2");
   });
 
   test("requests that wait at a paused leader are resent to the new leader with the higher term", async () => {
     replica(2).silent = true;
     const taken = replica(2).submissions;
     const placing = post(`${world.url}/orders`, { name: "FishCo", quantity: 1 });
-    const reading = call(`${world.url}/stocks/FishCo`);
+    const reading = fetchAnswer(`${world.url}/stocks/FishCo`);
     await until(
       "the paused leader holds both",
       () => replica(2).submissions > taken && replica(2).questions > 0,
@@ -78,28 +78,28 @@ describe("during a failover", () => {
     await until("nobody leads", () =>
       world.events.some((event) => event.kind === "leader-seen" && event.leader === null && event.term === 3),
     );
-    assert.equal((await call(`${world.url}/orders/0`)).status, 200);
-    assert.equal((await call(`${world.url}/stocks/FishCo?consistency=stale`)).status, 200);
-    assert.equal((await call(`${world.url}/leader`)).status, 503);
-    assert.equal((await call(`${world.url}/readyz`)).status, 503);
+    assert.equal((await fetchAnswer(`${world.url}/orders/0`)).status, 200);
+    assert.equal((await fetchAnswer(`${world.url}/stocks/FishCo?consistency=stale`)).status, 200);
+    assert.equal((await fetchAnswer(`${world.url}/leader`)).status, 503);
+    assert.equal((await fetchAnswer(`${world.url}/readyz`)).status, 503);
   });
 
   test("stale reads skip replicas that have no market yet, and fail with 503 if no replica has one", async () => {
-    for (const id of [1, 2]) replica(id).empty = true;
+    for (const id of [1, 2]) replica(id).hasNoMarket = true;
     for (const path of ["/stocks/FishCo", "/stocks", "/orders"])
       for (let i = 0; i < 3; i++)
-        assert.equal((await call(`${world.url}${path}?consistency=stale`)).status, 200, path);
-    replica(3).empty = true;
-    const none = call(`${world.url}/stocks/FishCo?consistency=stale`);
-    const far = call(`${world.url}/orders/0?consistency=stale&atLeast=1000000`);
+        assert.equal((await fetchAnswer(`${world.url}${path}?consistency=stale`)).status, 200, path);
+    replica(3).hasNoMarket = true;
+    const none = fetchAnswer(`${world.url}/stocks/FishCo?consistency=stale`);
+    const far = fetchAnswer(`${world.url}/orders/0?consistency=stale&atLeast=1000000`);
     assert.deepEqual([(await none).status, (await none).body.error?.reason], [503, "unavailable"]);
     assert.equal((await far).status, 503);
     assert.match((await far).body.error?.message ?? "", /position 1000000 .* not have reached it yet/);
-    for (const id of [1, 2, 3]) replica(id).empty = false;
+    for (const id of [1, 2, 3]) replica(id).hasNoMarket = false;
   });
 
   test("reads and new orders fail with 503 and Retry-After if no leader is elected in time", async () => {
-    const reading = call(`${world.url}/stocks/FishCo`);
+    const reading = fetchAnswer(`${world.url}/stocks/FishCo`);
     const refused = await (async () => {
       const limitMs = performance.now() + orderTimes.leaderlessMs + 2_000;
       for (;;) {

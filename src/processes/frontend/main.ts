@@ -5,9 +5,9 @@
 
 import type { Dialect } from "../../api/dialects/dialect.ts";
 import type { BackgroundHooks, FeatureApi } from "../../api/http/feature-api.ts";
-import { errorKinds } from "../../api/http/feature-api.ts";
+import { collectErrorKinds } from "../../api/http/feature-api.ts";
 import { RowLookups } from "../../api/http/reads/row-lookups.ts";
-import { clockTimes } from "../../api/http/request/limits.ts";
+import { frontendTimes } from "../../api/http/request/limits.ts";
 import { createMetrics } from "../../api/http/request/metrics.ts";
 import type { RouteContext } from "../../api/http/route-context.ts";
 import { changeCounters, featureApis } from "../../api/routes/index.ts";
@@ -26,7 +26,7 @@ import { PageRenderer } from "./pages/page-renderer.ts";
 import { openHttpServer } from "./server/http-server.ts";
 import { metricSamples } from "./server/metric-samples.ts";
 import { answerUnknownPath, type Operations, operationRoutes } from "./server/operations.ts";
-import { serveRoute } from "./server/router.ts";
+import { bindRoute } from "./server/router.ts";
 
 const apis = [...featureApis, { routes: operationRoutes }];
 
@@ -65,7 +65,7 @@ interface Frontend extends MarketServices {
  * with `OperatingFailure` if the port is in use.
  */
 export async function startFrontend(config: FrontendConfig, host: ProcessHost): Promise<RunningProcess> {
-  const market = readMarket(config.market);
+  const market = parseServedMarket(config.market);
   const dialect = config.dialect && (await import("../../api/dialects/all.ts")).dialects[config.dialect];
   const frontend = createFrontend(config, host, market);
   const routeContext = createRouteContext(frontend);
@@ -84,7 +84,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     sessionKeeper.session !== undefined && features.every(({ part }) => part?.isReady?.() ?? true);
   await frontend.waitUntil(() => hasStarted() || host.stopSignal?.aborted === true);
   return {
-    status: () => statusOf(frontend, http),
+    status: () => frontendStatus(frontend, http),
     metrics: () =>
       metricSamples({
         metrics: frontend.changeContext.metrics,
@@ -104,7 +104,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
   };
 }
 
-function readMarket(market: unknown): ServedMarket {
+function parseServedMarket(market: unknown): ServedMarket {
   if (typeof market === "object" && market !== null && "resource" in market) {
     const { resource } = market;
     const currency = "currency" in market ? market.currency : "USD";
@@ -121,7 +121,7 @@ function readMarket(market: unknown): ServedMarket {
 
 /** Creates the components that the features build on, and starts connecting to the replicas. */
 function createFrontend(config: FrontendConfig, host: ProcessHost, market: ServedMarket): Frontend {
-  const metrics = createMetrics(changeCounters, [...errorKinds(apis).keys()]);
+  const metrics = createMetrics(changeCounters, [...collectErrorKinds(apis).keys()]);
   const renderer = createRenderer(market.currency, marketDecimals(market));
   const services = startMarketServices({
     ...{ config, host, renderer, metrics, now },
@@ -198,7 +198,7 @@ function serveHttp(
   const { renderer, metrics } = routeContext;
   const operations = createOperations(frontend, dialect);
   const routes = [...features, { routes: operationRoutes, part: operations }].flatMap(({ routes, part }) =>
-    routes.map((route) => serveRoute(route, resource, routeContext, part)),
+    routes.map((route) => bindRoute(route, resource, routeContext, part)),
   );
   return openHttpServer({
     address: config.listen,
@@ -221,7 +221,7 @@ function serveHttp(
   });
 }
 
-function statusOf(
+function frontendStatus(
   { replicas, features, items, changeContext, isDraining }: Frontend,
   http: HttpListener,
 ): ProcessStatus {
@@ -251,11 +251,11 @@ async function stopFrontend(frontend: Frontend, http: HttpListener): Promise<voi
   batchWindow.hurry();
   http.drain();
   replicas.requestFlush();
-  const stopMs = now() + clockTimes.stopMs;
+  const stopMs = now() + frontendTimes.stopMs;
   const isIdle = (): boolean =>
     replicas.pendingOrders === 0 && replicas.pendingReads === 0 && batchWindow.idle;
   await frontend.waitUntil(() => isIdle() || now() > stopMs);
-  const finalMs = now() + clockTimes.finalAcknowledgementMs;
+  const finalMs = now() + frontendTimes.finalAcknowledgementMs;
   await frontend.waitUntil(() => sessionKeeper.finish(now()) || now() > finalMs);
   await http.close();
   await pages.close();

@@ -45,7 +45,7 @@ export interface MarketServices {
 }
 
 /** Lets callers wait for conditions, which are checked on every tick of the timer. */
-function createConditions() {
+function createConditionWaiter() {
   let waiting: { readonly isMet: () => boolean; readonly resolve: () => void }[] = [];
   return {
     check(): void {
@@ -64,7 +64,7 @@ function createConditions() {
 export function startMarketServices(options: MarketServicesOptions): MarketServices {
   const { config, host, renderer, metrics, now, isStopping, tickFeatures } = options;
   const { restorations = [] } = config;
-  const conditions = createConditions();
+  const conditions = createConditionWaiter();
   const idempotencyKeys = new IdempotencyKeys(config.secret, restorations);
   const changeMonitor = new ChangeMonitor();
   const batchWindow = new BatchWindow({
@@ -139,6 +139,6 @@ function startItemReads(
   });
   const { leased } = items;
   // Without a cache, the front-end requests a lease only when a read needs one.
-  leased.use(leased.cache.isOff ? Number.NEGATIVE_INFINITY : now());
+  leased.use(leased.cache.isDisabled ? Number.NEGATIVE_INFINITY : now());
   return items;
 }

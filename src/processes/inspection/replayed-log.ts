@@ -57,7 +57,7 @@ class Replay {
 }
 
 /** Decodes an entry's commands. Returns `null` for an entry without commands. */
-function batchOf({ kind, payload }: Entry): Batch<Command> | null {
+function decodeEntryBatch({ kind, payload }: Entry): Batch<Command> | null {
   return payload.length === 0 || kind === "membership" ? null : decodeBatch(payload);
 }
 
@@ -65,7 +65,8 @@ async function prepareReplay(log: string, identity: ReplicaFiles["identity"]): P
   const needed = new NeededRows();
   let through = 0;
   await readLog(log, identity, (entry) => {
-    for (const command of batchOf(entry)?.commands ?? []) needed.add(schema.kindOf(command).loads(command));
+    for (const command of decodeEntryBatch(entry)?.commands ?? [])
+      needed.add(schema.kindOf(command).loads(command));
     through = entry.index;
     return true;
   });
@@ -87,7 +88,7 @@ export async function replayLog(
   await readLog(log, identity, (entry) => {
     const { index, term, kind, payload } = entry;
     const members = kind === "membership" ? decodeMembership(payload) : undefined;
-    const batch = batchOf(entry);
+    const batch = decodeEntryBatch(entry);
     first ??= index;
     if (first > 1 || index > (replay?.through ?? 0)) replay = undefined;
     const committed = index <= through;

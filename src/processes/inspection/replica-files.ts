@@ -22,10 +22,10 @@ const leaderTimeoutMs = 2_000;
  * How long to wait for a running replica's database to catch up with the replica. That normally takes a fraction of a
  * second, and longer if the disk is full or slow.
  */
-const databaseLagMs = 10_000;
+const databaseCatchUpTimeoutMs = 10_000;
 const pollMs = 50;
 
-const failure = (message: string, ...advice: string[]): CommandFailure =>
+const commandFailure = (message: string, ...advice: string[]): CommandFailure =>
   new CommandFailure(exitCodes.failure, message, advice);
 
 /**
@@ -37,7 +37,7 @@ export async function resolveReplicaName(data: string, given: string): Promise<s
   const times = { withinMs: leaderTimeoutMs, everyMs: pollMs };
   const leader = await poll(times, async () => (await askStatus(data)).leader ?? undefined);
   if (leader !== undefined) return leader;
-  throw failure("There is no leader at the moment. Try again, or name a replica.");
+  throw commandFailure("There is no leader at the moment. Try again, or name a replica.");
 }
 
 /**
@@ -49,7 +49,7 @@ export function replicaFilesOf(data: string, name: string): ReplicaFiles {
   const parsed = readClusterFile(directory);
   if (parsed === undefined) throw new NotRunning(`There is no Bazaar data directory at ${directory}.`);
   if (parsed.kind === "invalid")
-    throw failure(`${directory}/cluster.json is invalid; \`up\` shows the problems.`);
+    throw commandFailure(`${directory}/cluster.json is invalid; \`up\` shows the problems.`);
   const { cluster, engine } = parsed.file;
   if (engine === "course")
     throw usageFailure(
@@ -112,16 +112,19 @@ export async function openDatabaseAtPosition(
   const { directory } = replicaFilesOf(data, name);
   const running = await runningReplicaStatus(data, name);
   const requested = through ?? running?.position ?? 0;
-  const until = performance.now() + (running === undefined ? 0 : databaseLagMs);
+  const until = performance.now() + (running === undefined ? 0 : databaseCatchUpTimeoutMs);
   for (;;) {
     const view = openReadOnlyView(directory);
-    if (view === undefined) throw failure(`${name} has no orders: its database is empty.`);
+    if (view === undefined) throw commandFailure(`${name} has no orders: its database is empty.`);
     if (!view.copying && view.position >= requested) return view;
     view.close();
     if (view.copying)
-      throw failure(`${name} is still copying the state of another replica.`, "Export another replica.");
+      throw commandFailure(
+        `${name} is still copying the state of another replica.`,
+        "Export another replica.",
+      );
     if (performance.now() >= until) {
-      throw failure(
+      throw commandFailure(
         `The database of ${name} ends at position ${view.position}, before ${requested}.`,
         running === undefined
           ? "Export another replica, or leave --through out."

@@ -15,7 +15,7 @@ export interface ReplicaLog extends ReplicaFiles {
  * Lists the logs of this host's replicas, the most up-to-date first. Unless logs were damaged, the first one contains
  * every committed entry (Raft, section 5.4.1).
  */
-export async function replicaLogs(data: string, engineUrl?: string): Promise<readonly ReplicaLog[]> {
+export async function listReplicaLogs(data: string, engineUrl?: string): Promise<readonly ReplicaLog[]> {
   const logs: ReplicaLog[] = [];
   for (const files of allReplicaFiles(data)) {
     const read = engineUrl === undefined ? fileLogReader(files) : engineLogReader(engineUrl);

@@ -3,7 +3,7 @@
  * replica process. It never writes.
  */
 import { join } from "node:path";
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 import { logIndex, term } from "../../lib/units.ts";
 import { engineLimits } from "../../replication/external/port/engine-times.ts";
 import type { EntryId } from "../../replication/log/port.ts";
@@ -16,14 +16,14 @@ import type { ReplicaFiles } from "./replica-files.ts";
 const logStart: EntryId = { index: logIndex(0), term: term(0) };
 
 /** Replaces a membership change with an empty entry, which is how the market and the backup archive see it. */
-const asApplied = (entry: Entry): Entry =>
+const withoutMembershipPayload = (entry: Entry): Entry =>
   entry.kind === "membership" ? { ...entry, payload: new Uint8Array(0) } : entry;
 
 export function fileLogReader({ directory, identity }: ReplicaFiles): ReadStoredLog {
   return (from, each) =>
-    readLog(join(directory, "log"), identity, (entry) => each(asApplied(entry)), from).catch(
+    readLog(join(directory, "log"), identity, (entry) => each(withoutMembershipPayload(entry)), from).catch(
       (error: unknown) => {
-        if (error instanceof WalDamaged || systemCode(error) !== undefined) return logStart;
+        if (error instanceof WalDamaged || systemErrorCode(error) !== undefined) return logStart;
         throw error;
       },
     );

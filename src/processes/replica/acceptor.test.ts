@@ -6,13 +6,13 @@ import { Connection } from "../../lib/net/connection.ts";
 import { type Hello, helloFrame } from "../../protocol/hello.ts";
 import { readRequests } from "../../protocol/reads/read-request.ts";
 import { serviceFrames } from "../../protocol/service.ts";
-import { type Accept, createAcceptor } from "./acceptor.ts";
+import { type AcceptConnection, createAcceptor } from "./acceptor.ts";
 import type { Replica } from "./replica.ts";
 
 const cluster = "c";
 
 /** A fake replica that records the acceptor's calls. */
-function replicaWithCalls() {
+function createRecordingReplica() {
   const calls: string[] = [];
   const note = (name: string) => (): void => {
     calls.push(name);
@@ -34,10 +34,10 @@ function replicaWithCalls() {
  * Opens a connection to the acceptor and sends a hello frame with this role. The test then sends frames as lists of
  * bytes, and the resulting calls to the replica are recorded.
  */
-function acceptAfterHello(t: TestContext, role: Hello["role"]) {
-  const { replica, calls } = replicaWithCalls();
+function connectAs(t: TestContext, role: Hello["role"]) {
+  const { replica, calls } = createRecordingReplica();
   const accept =
-    (name: string): Accept =>
+    (name: string): AcceptConnection =>
     (hello) => {
       calls.push(`${name} ${hello.name}`);
       return { frame: (kind) => calls.push(`${name} ${kind}`), closed: () => calls.push(`${name} left`) };
@@ -62,7 +62,7 @@ function acceptAfterHello(t: TestContext, role: Hello["role"]) {
 
 test("a replica hands connections from peer replicas and from state copiers, with all their frames, to the matching handler", (t) => {
   for (const role of ["order", "copier"] as const) {
-    const { calls, frame, acceptor } = acceptAfterHello(t, role);
+    const { calls, frame, acceptor } = connectAs(t, role);
     const name = role === "order" ? "peer" : role;
     frame({ kind: 33 });
     acceptor.closed();
@@ -71,7 +71,7 @@ test("a replica hands connections from peer replicas and from state copiers, wit
 });
 
 test("a replica accepts submissions, reads and lease frames from a front-end, and rejects other frames", (t) => {
-  const { calls, frame, acceptor } = acceptAfterHello(t, "frontend");
+  const { calls, frame, acceptor } = connectAs(t, "frontend");
   frame(serviceFrames.submissions);
   frame(readRequests);
   frame(serviceFrames.leaseRequest, 1, 0);
@@ -84,7 +84,7 @@ test("a replica accepts submissions, reads and lease frames from a front-end, an
 });
 
 test("a replica accepts from a catalog only one request to follow the feed, and after it only reports of awaited positions", (t) => {
-  const { calls, frame, acceptor } = acceptAfterHello(t, "catalog");
+  const { calls, frame, acceptor } = connectAs(t, "catalog");
   assert.throws(() => frame(readRequests), DecodeError);
   assert.throws(() => frame(serviceFrames.awaited, 9), DecodeError);
   frame(serviceFrames.follow);

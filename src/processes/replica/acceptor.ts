@@ -6,7 +6,7 @@
 import { unreachable } from "../../lib/assert.ts";
 import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
-import type { Acceptor } from "../../lib/net/listener.ts";
+import type { ConnectionHandler } from "../../lib/net/listener.ts";
 import type { Hello } from "../../protocol/hello.ts";
 import { acceptAfterHello } from "../../protocol/reads/handshake.ts";
 import { readRequests } from "../../protocol/reads/read-request.ts";
@@ -16,18 +16,18 @@ import { FrontendLink } from "./frontend-link.ts";
 import type { Replica } from "./replica.ts";
 
 /** Takes over a connection after its hello frame, and returns the handler for its further frames. */
-export type Accept = (hello: Hello, connection: Connection) => Acceptor;
+export type AcceptConnection = (hello: Hello, connection: Connection) => ConnectionHandler;
 
 export interface AcceptorOptions {
   readonly cluster: string;
   readonly replica: Replica;
   /** Accepts a connection from another member of the replica's Raft group. */
-  readonly acceptPeer: Accept;
+  readonly acceptPeer: AcceptConnection;
   /** Accepts a connection from a process that copies this replica's state. */
-  readonly acceptCopier: Accept;
+  readonly acceptCopier: AcceptConnection;
 }
 
-export function createAcceptor(connection: Connection, options: AcceptorOptions): Acceptor {
+export function createAcceptor(connection: Connection, options: AcceptorOptions): ConnectionHandler {
   const { cluster, replica, acceptPeer, acceptCopier } = options;
   return acceptAfterHello(connection, cluster, (hello) => {
     switch (hello.role) {
@@ -36,26 +36,26 @@ export function createAcceptor(connection: Connection, options: AcceptorOptions)
       case "copier":
         return acceptCopier(hello, connection);
       case "frontend":
-        return frontendAcceptor(hello, connection, replica);
+        return acceptFrontend(hello, connection, replica);
       case "catalog":
-        return catalogAcceptor(connection, replica);
+        return acceptCatalog(connection, replica);
       default:
         return unreachable(hello.role);
     }
   });
 }
 
-function frontendAcceptor(hello: Hello, connection: Connection, replica: Replica): Acceptor {
+function acceptFrontend(hello: Hello, connection: Connection, replica: Replica): ConnectionHandler {
   const link = new FrontendLink(hello.name, connection);
   link.knownRules = Math.max(1, hello.id);
   replica.join(link);
   return {
-    frame: (kind, body) => frontendFrame(replica, link, kind, body),
+    frame: (kind, body) => handleFrontendFrame(replica, link, kind, body),
     closed: () => replica.leave(link),
   };
 }
 
-function frontendFrame(replica: Replica, link: FrontendLink, kind: number, body: ByteReader): void {
+function handleFrontendFrame(replica: Replica, link: FrontendLink, kind: number, body: ByteReader): void {
   switch (kind) {
     case serviceFrames.submissions.kind:
       return replica.submit(link, serviceFrames.submissions.read(body));
@@ -86,7 +86,7 @@ function frontendFrame(replica: Replica, link: FrontendLink, kind: number, body:
   }
 }
 
-function catalogAcceptor(connection: Connection, replica: Replica): Acceptor {
+function acceptCatalog(connection: Connection, replica: Replica): ConnectionHandler {
   const link = new CatalogLink(connection);
   let follows = false;
   return {
@@ -102,7 +102,7 @@ function catalogAcceptor(connection: Connection, replica: Replica): Acceptor {
       follows = true;
       const { knownRules = 1, canReportAwaited } = serviceFrames.follow.read(body);
       link.knownRules = knownRules;
-      if (canReportAwaited === true) link.askForAwaited();
+      if (canReportAwaited === true) link.requestAwaitedPositions();
       replica.feed.follow(link);
     },
     closed: () => {

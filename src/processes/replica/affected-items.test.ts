@@ -21,8 +21,8 @@ import { allItems } from "../../market/state/market.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import type { InvalidationScope } from "../../protocol/lease.ts";
-import { storeOf } from "../../storage/state-copy/copy.test-support.ts";
-import { invalidationOf, itemsToClaim, OrderItemLookup, writeSetOf } from "./affected-items.ts";
+import { sampleStoreWith } from "../../storage/state-copy/copy.test-support.ts";
+import { computeWriteSet, itemsToClaim, OrderItemLookup, toInvalidationScope } from "./affected-items.ts";
 import { LeaderTerm } from "./leader-term.ts";
 
 const nothingUnapplied = {
@@ -34,18 +34,22 @@ const nothingUnapplied = {
   revised: [],
   shortestTimer: Number.POSITIVE_INFINITY,
 };
-const unknown = (): undefined => undefined;
-const invalidationScope = (...given: Parameters<typeof writeSetOf<Command>>) =>
-  invalidationOf(writeSetOf(...given));
+const noOrderItems = (): undefined => undefined;
+const invalidationScope = (...given: Parameters<typeof computeWriteSet<Command>>) =>
+  toInvalidationScope(computeWriteSet(...given));
 const { market } = openShop();
-const addition: Command = {
+const addItemCommand: Command = {
   kind: "add-item",
   id: inSession(9),
   item: { name: "New", priceMinor: 1, quantity: 1 },
 };
 
 /** Whether invalidating `scope` would drop every cached item and list that these changed or new rows affect. */
-function covers(scope: InvalidationScope, rows: readonly ItemRow[], before: readonly ItemRow[]): boolean {
+function scopeIncludesChanges(
+  scope: InvalidationScope,
+  rows: readonly ItemRow[],
+  before: readonly ItemRow[],
+): boolean {
   if (scope.kind === "all") return true;
   return rows.every(({ id, topic }) => {
     const earlier = before[id - 1];
@@ -58,7 +62,7 @@ function covers(scope: InvalidationScope, rows: readonly ItemRow[], before: read
  * Appends random entries of these commands, and applies each up to three entries later. Asserts that the invalidation
  * computed when an entry was appended includes every item that it changes.
  */
-function assertInvalidated(definition: typeof goods, command: fc.Arbitrary<Command>): void {
+function assertInvalidationsAreComplete(definition: typeof goods, command: fc.Arbitrary<Command>): void {
   const entries = fc.array(fc.array(command, { minLength: 1, maxLength: 6 }), { maxLength: 25 });
   const lags = fc.infiniteStream(fc.integer({ min: 0, max: 3 }));
   fc.assert(
@@ -73,17 +77,20 @@ function assertInvalidated(definition: typeof goods, command: fc.Arbitrary<Comma
         const itemsBefore = allItems(shop.market);
         const { rows } = shop.run(next.commands);
         assert.equal(shop.market.position, next.position);
-        assert.ok(covers(next.scope, changedItems(rows), itemsBefore), JSON.stringify(next.scope));
+        assert.ok(
+          scopeIncludesChanges(next.scope, changedItems(rows), itemsBefore),
+          JSON.stringify(next.scope),
+        );
         leaderTerm.applied(logIndex(applied), shop.market.position, changedItems(rows));
       };
       for (const commands of list) {
-        const writeSet = writeSetOf(shop.market, commands, leaderTerm.unapplied, (command) =>
+        const writeSet = computeWriteSet(shop.market, commands, leaderTerm.unapplied, (command) =>
           "order" in command && shop.orders.some(({ number }) => number === command.order)
             ? partsOf(shop.orderState(command.order).order.lines).map(({ id }) => id)
             : undefined,
         );
         leaderTerm.appended(logIndex(appended.length + 1), commands.length, writeSet);
-        appended.push({ commands, position: leaderTerm.position, scope: invalidationOf(writeSet) });
+        appended.push({ commands, position: leaderTerm.position, scope: toInvalidationScope(writeSet) });
         const behind: number = lag.next().value;
         while (appended.length - applied > behind) applyNext();
       }
@@ -94,7 +101,7 @@ function assertInvalidated(definition: typeof goods, command: fc.Arbitrary<Comma
 }
 
 test("the invalidation computed when an entry is appended includes every item that the entry later changes", () => {
-  assertInvalidated(goods, someCommand);
+  assertInvalidationsAreComplete(goods, someCommand);
 });
 
 test("invalidations also include the items that an automatic restock changes after a purchase", () => {
@@ -107,7 +114,7 @@ test("invalidations also include the items that an automatic restock changes aft
     { arbitrary: purchase, weight: 2 },
     { arbitrary: fc.constant(tick), weight: 2 },
   );
-  assertInvalidated({ ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } }, command);
+  assertInvalidationsAreComplete({ ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } }, command);
 });
 
 test("an entry's invalidation lists each ordered item once, whether orders refer to it by id or by name in any case", () => {
@@ -116,7 +123,7 @@ test("an entry's invalidation lists each ordered item once, whether orders refer
     order(inSession(2), "sell", named("ROPE", 1)),
     order(inSession(3), "buy", { item: { kind: "id", id: 1 as never }, quantity: 1 }),
   ];
-  assert.deepEqual(invalidationScope(market, commands, nothingUnapplied, unknown), {
+  assert.deepEqual(invalidationScope(market, commands, nothingUnapplied, noOrderItems), {
     kind: "items",
     items: [2, 1],
   });
@@ -128,7 +135,7 @@ test("opening a session, acknowledging replies and ordering an unknown item inva
     acknowledgement(3),
     order(inSession(1), "buy", named("Unknown", 1)),
   ];
-  assert.deepEqual(invalidationScope(market, commands, nothingUnapplied, unknown), {
+  assert.deepEqual(invalidationScope(market, commands, nothingUnapplied, noOrderItems), {
     kind: "items",
     items: [],
   });
@@ -136,15 +143,18 @@ test("opening a session, acknowledging replies and ordering an unknown item inva
 
 test("an order for an unknown item invalidates all items if the same entry or an unapplied one adds an item", () => {
   const buysNew = order(inSession(1), "buy", named("New", 1));
-  assert.deepEqual(invalidationScope(market, [buysNew], { ...nothingUnapplied, additions: 1 }, unknown), {
-    kind: "all",
-  });
-  assert.deepEqual(invalidationScope(market, [addition, buysNew], nothingUnapplied, unknown), {
+  assert.deepEqual(
+    invalidationScope(market, [buysNew], { ...nothingUnapplied, additions: 1 }, noOrderItems),
+    {
+      kind: "all",
+    },
+  );
+  assert.deepEqual(invalidationScope(market, [addItemCommand, buysNew], nothingUnapplied, noOrderItems), {
     kind: "all",
   });
   const known = order(inSession(1), "buy", named("Lamp", 1));
   assert.deepEqual(
-    invalidationScope(market, [addition, known], { ...nothingUnapplied, additions: 1 }, unknown),
+    invalidationScope(market, [addItemCommand, known], { ...nothingUnapplied, additions: 1 }, noOrderItems),
     {
       kind: "lists",
       items: [1],
@@ -156,13 +166,17 @@ test("an automatic restock invalidates only the items that are low on stock, or 
   const items = [5, 0, 5].map((quantity, i) => ({ name: `Toy ${i + 1}`, priceMinor: 1, quantity }));
   const toys = openShop({ ...goods, items, restock: { everyTicks: 1, when: 0, to: 5 } }).market;
   const leaderTerm = new LeaderTerm(term(1), toys.position);
-  const restock = () => invalidationScope(toys, [tick], leaderTerm.unapplied, unknown);
+  const restock = () => invalidationScope(toys, [tick], leaderTerm.unapplied, noOrderItems);
   const append = (index: number, command: Command) =>
-    leaderTerm.appended(logIndex(index), 1, writeSetOf(toys, [command], leaderTerm.unapplied, unknown));
+    leaderTerm.appended(
+      logIndex(index),
+      1,
+      computeWriteSet(toys, [command], leaderTerm.unapplied, noOrderItems),
+    );
   assert.deepEqual(restock(), { kind: "items", items: [2] });
   append(1, order(inSession(1), "buy", named("Toy 3", 5)));
   assert.deepEqual(restock(), { kind: "items", items: [3, 2] });
-  append(2, addition);
+  append(2, addItemCommand);
   assert.equal(restock().kind, "all");
 });
 
@@ -170,10 +184,10 @@ test("only the tick that triggers a restock invalidates all items when the effec
   const every = goods.restock?.everyTicks;
   assert.equal(every, 3);
   const touches = [0, 1, 2, 3].map(
-    (ticks) => invalidationScope(market, [tick], { ...nothingUnapplied, ticks }, unknown).kind,
+    (ticks) => invalidationScope(market, [tick], { ...nothingUnapplied, ticks }, noOrderItems).kind,
   );
   assert.deepEqual(touches, ["items", "items", "all", "items"]);
-  assert.equal(invalidationScope(market, [tick, tick, tick], nothingUnapplied, unknown).kind, "all");
+  assert.equal(invalidationScope(market, [tick, tick, tick], nothingUnapplied, noOrderItems).kind, "all");
 });
 
 test("a cancellation invalidates the order's items, or all items if the leader does not know the order's items yet", () => {
@@ -189,20 +203,23 @@ test("cancelling an order number that cannot exist yet invalidates no item", () 
   const cancel: Command = { kind: "cancel", id: inSession(1), order: orderNumber(1) };
   const place = order(inSession(2), "buy", named("Lamp", 1));
   const one = { ...nothingUnapplied, orders: 1 };
-  assert.deepEqual(invalidationScope(market, [cancel], one, unknown), { kind: "items", items: [] });
-  assert.deepEqual(invalidationScope(market, [cancel, place], one, unknown), { kind: "items", items: [1] });
-  assert.equal(invalidationScope(market, [place, cancel], one, unknown).kind, "all");
+  assert.deepEqual(invalidationScope(market, [cancel], one, noOrderItems), { kind: "items", items: [] });
+  assert.deepEqual(invalidationScope(market, [cancel, place], one, noOrderItems), {
+    kind: "items",
+    items: [1],
+  });
+  assert.equal(invalidationScope(market, [place, cancel], one, noOrderItems).kind, "all");
 });
 
 test("an item update invalidates that item, and also every list if it may change the item's topic", () => {
   const item = { kind: "name", name: "rope" } as const;
   const reprice: Command = { kind: "change-item", id: inSession(1), item, priceMinor: 3 };
-  assert.deepEqual(invalidationScope(market, [reprice], nothingUnapplied, unknown), {
+  assert.deepEqual(invalidationScope(market, [reprice], nothingUnapplied, noOrderItems), {
     kind: "items",
     items: [2],
   });
   const move: Command = { ...reprice, topic: "Home" };
-  assert.deepEqual(invalidationScope(market, [move], nothingUnapplied, unknown), {
+  assert.deepEqual(invalidationScope(market, [move], nothingUnapplied, noOrderItems), {
     kind: "lists",
     items: [2],
   });
@@ -214,7 +231,7 @@ test("the command that creates a market invalidates all items", () => {
       market,
       [{ kind: "found", rules: latestRules, definition: goods }],
       nothingUnapplied,
-      unknown,
+      noOrderItems,
     ).kind,
     "all",
   );
@@ -227,7 +244,7 @@ const cancelCommand = (number: number): Command => ({
 });
 
 test("OrderItemLookup knows the items of an order to be cancelled once it has loaded the order from the store", async () => {
-  const store = storeOf(5);
+  const store = sampleStoreWith(5);
   const [items, command] = [new OrderItemLookup(store), cancelCommand(3)];
   assert.equal(items.itemsOfOrder(command), undefined);
   await items.load(command);
@@ -243,7 +260,7 @@ test("OrderItemLookup leaves an order's items unknown if the store lacks the ord
   const busy = {
     ordersNumbered: () => Promise.reject(new OperatingFailure("unavailable", "too many reads wait")),
   };
-  for (const store of [storeOf(5), busy]) {
+  for (const store of [sampleStoreWith(5), busy]) {
     const [items, command] = [new OrderItemLookup(store), cancelCommand(1e6)];
     await items.load(command);
     assert.equal(items.itemsOfOrder(command), undefined);
@@ -256,7 +273,10 @@ test("a front-end can acknowledge an entry in advance only if its items are know
     ahead: Partial<typeof nothingUnapplied> = {},
     change: Partial<Pick<WriteSet, "all" | "lists">> = {},
   ) => {
-    const writeSet = Object.assign(writeSetOf(shop, [], { ...nothingUnapplied, ...ahead }, unknown), change);
+    const writeSet = Object.assign(
+      computeWriteSet(shop, [], { ...nothingUnapplied, ...ahead }, noOrderItems),
+      change,
+    );
     writeSet.items.add(itemId(1));
     return itemsToClaim(writeSet)?.map(({ id }) => id);
   };

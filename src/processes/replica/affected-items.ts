@@ -8,7 +8,7 @@ import { schema } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
-import type { Unapplied } from "../../market/core/write-set.ts";
+import type { UnappliedEntries } from "../../market/core/write-set.ts";
 import { WriteSet } from "../../market/core/write-set.ts";
 import type { ClaimableItem } from "../../market/items/claimed-items.ts";
 import type { Market } from "../../market/state/market.ts";
@@ -59,10 +59,10 @@ export class OrderItemLookup {
  * Computes the write set of one entry: the items that its `commands` may change. `earlier` describes the entries that
  * are appended before it and not yet applied to `market`.
  */
-export function writeSetOf<C extends AnyCommand>(
+export function computeWriteSet<C extends AnyCommand>(
   market: Market,
   commands: readonly C[],
-  earlier: Unapplied,
+  earlier: UnappliedEntries,
   itemsOfOrder: (command: C) => readonly ItemId[] | undefined,
 ): WriteSet {
   let current: C | undefined;
@@ -94,6 +94,6 @@ export function itemsToClaim(writeSet: WriteSet): readonly ClaimableItem[] | und
 }
 
 /** Converts a write set to the invalidation that is sent to lease holders. */
-export function invalidationOf({ all, lists, items }: WriteSet): InvalidationScope {
+export function toInvalidationScope({ all, lists, items }: WriteSet): InvalidationScope {
   return all ? { kind: "all" } : { kind: lists ? "lists" : "items", items: [...items] };
 }

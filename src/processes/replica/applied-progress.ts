@@ -4,7 +4,7 @@ import type { OperatingFailure } from "../../lib/failure.ts";
 import type { LogIndex, Position } from "../../lib/units.ts";
 import { PositionWaiters, stoppingFailure } from "../../protocol/reads/position-waiters.ts";
 
-interface Waiter {
+interface IndexWaiter {
   readonly target: LogIndex;
   readonly resolve: () => void;
   readonly reject: (failure: OperatingFailure) => void;
@@ -12,8 +12,8 @@ interface Waiter {
 
 export class AppliedProgress {
   #index: LogIndex;
-  #indexWaiters: Waiter[] = [];
-  readonly #positions: PositionWaiters;
+  #indexWaiters: IndexWaiter[] = [];
+  readonly #positionWaiters: PositionWaiters;
   readonly #onWait: () => void;
   #closed = false;
 
@@ -21,8 +21,8 @@ export class AppliedProgress {
   constructor(index: LogIndex, position: Position, onWait: () => void = () => {}) {
     this.#index = index;
     this.#onWait = onWait;
-    this.#positions = new PositionWaiters(position);
-    this.#positions.onWait = onWait;
+    this.#positionWaiters = new PositionWaiters(position);
+    this.#positionWaiters.onWait = onWait;
   }
 
   get index(): LogIndex {
@@ -30,12 +30,12 @@ export class AppliedProgress {
   }
 
   get position(): Position {
-    return this.#positions.position;
+    return this.#positionWaiters.position;
   }
 
   /** Whether any caller is waiting for an entry or position that is not applied yet. */
   get isAwaited(): boolean {
-    return this.#indexWaiters.length > 0 || this.#positions.isAwaited;
+    return this.#indexWaiters.length > 0 || this.#positionWaiters.isAwaited;
   }
 
   /**
@@ -44,8 +44,8 @@ export class AppliedProgress {
    */
   advance(index: LogIndex, position: Position): void {
     this.#index = index;
-    this.#positions.advance(position);
-    if (this.#indexWaiters.length > 0) this.#wake();
+    this.#positionWaiters.advance(position);
+    if (this.#indexWaiters.length > 0) this.#wakeIndexWaiters();
   }
 
   /** Resolves once the entry at `index` is applied. The entry must be committed, so that it is certain to arrive. */
@@ -60,18 +60,18 @@ export class AppliedProgress {
 
   /** Resolves once the market has reached this position. See `PositionWaiters` for when it rejects. */
   whenPosition(position: Position): Promise<void> {
-    return this.#positions.whenPosition(position);
+    return this.#positionWaiters.whenPosition(position);
   }
 
   /** Rejects all current and future waiters, because no further entry will be applied. */
   close(): void {
     this.#closed = true;
-    this.#positions.close();
+    this.#positionWaiters.close();
     for (const { reject } of this.#indexWaiters) reject(stoppingFailure());
     this.#indexWaiters = [];
   }
 
-  #wake(): void {
+  #wakeIndexWaiters(): void {
     this.#indexWaiters = this.#indexWaiters.filter(({ target, resolve }) => {
       if (target > this.#index) return true;
       resolve();

@@ -19,7 +19,7 @@ import { EventLoopTurn, workPerPart } from "../../market/values/work.ts";
 import { EntryError } from "../../protocol/crash.ts";
 import type { CommittedEntry, ReplicatedLog } from "../../replication/log/port.ts";
 import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
-import { loadKnownRows, readBatch } from "../../storage/store/entry-input.ts";
+import { loadRowsForEntries, readBatch } from "../../storage/store/entry-input.ts";
 import type { Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
 import type { ApplyPace } from "./apply-pace.ts";
@@ -85,10 +85,10 @@ const emptyList: readonly never[] = [];
 
 export class Applier {
   readonly #host: ApplierHost;
-  readonly #closing = new AbortController();
+  readonly #closeController = new AbortController();
   #copying = false;
   /** The index up to which the log was last compacted. */
-  #compacted = logIndex(0);
+  #compactedIndex = logIndex(0);
 
   constructor(host: ApplierHost) {
     this.#host = host;
@@ -100,11 +100,11 @@ export class Applier {
    */
   async run(): Promise<void> {
     const { log, applied, copying } = this.#host;
-    if (copying) await this.#copy(applied.index);
+    if (copying) await this.#installCopiedState(applied.index);
     while (!this.#closed) {
       await this.#applyCommitted();
       if (this.#closed || log.behind === undefined) return;
-      await this.#copy(log.behind);
+      await this.#installCopiedState(log.behind);
     }
   }
 
@@ -115,15 +115,15 @@ export class Applier {
 
   /** Stops applying entries, and aborts a running state copy. `run` resolves once the log is closed too. */
   close(): void {
-    this.#closing.abort();
+    this.#closeController.abort();
     this.#host.pace.endPause();
   }
 
   get #closed(): boolean {
-    return this.#closing.signal.aborted;
+    return this.#closeController.signal.aborted;
   }
 
-  async #copy(atLeast: LogIndex): Promise<void> {
+  async #installCopiedState(atLeast: LogIndex): Promise<void> {
     const { log, market, applied, onCopied } = this.#host;
     this.#copying = true;
     const copied = await this.#fetchState(atLeast);
@@ -146,7 +146,7 @@ export class Applier {
   /** Copies another replica's state. Returns `undefined` if the applier is closing; the next start resumes the copy. */
   async #fetchState(atLeast: LogIndex): Promise<CopiedState | undefined> {
     try {
-      const copied = await this.#host.copyState(atLeast, this.#closing.signal);
+      const copied = await this.#host.copyState(atLeast, this.#closeController.signal);
       return this.#closed ? undefined : copied;
     } catch (error) {
       if (this.#closed) return undefined;
@@ -163,15 +163,15 @@ export class Applier {
       // leader must still answer its followers.
       const decoded: DecodedEntry[] = [];
       for (const entry of entries) {
-        const one = this.#decode(entry);
+        const one = this.#decodeEntry(entry);
         decoded.push(one);
         if (one.proposed === undefined && decoding.shouldYieldAfter(one.work)) await setImmediate();
       }
-      const known = await loadKnownRows(this.#host, decoded);
+      const known = await loadRowsForEntries(this.#host, decoded);
       let batchWork = 0;
       for (const entry of decoded) {
         if (stopsBefore?.(entry.index)) return this.close();
-        const work = this.#apply(entry, known);
+        const work = this.#applyEntry(entry, known);
         batchWork += work;
         if (!applying.shouldYieldAfter(work)) continue;
         await setImmediate();
@@ -181,7 +181,7 @@ export class Applier {
       const [first, last] = [decoded.at(0), decoded.at(-1)];
       assert(first !== undefined && last !== undefined, "the log delivered an empty batch of entries");
       onBatch(first.index, last.index);
-      this.#compact();
+      this.#compactLogIfDue();
       await store.waitForCapacity();
       // Pause only when this replica has caught up. The log may deliver a backlog in several small batches.
       if (this.#closed || applied.index < log.commitIndex) continue;
@@ -189,7 +189,7 @@ export class Applier {
     }
   }
 
-  #decode({ index, term, payload, token }: CommittedEntry): DecodedEntry {
+  #decodeEntry({ index, term, payload, token }: CommittedEntry): DecodedEntry {
     const proposed = token === undefined ? undefined : this.#host.take(token);
     // An entry that this replica proposed need not be decoded, because its commands are still in memory.
     const batch = payload.length === 0 ? undefined : (proposed ?? readBatch(payload, index));
@@ -202,7 +202,7 @@ export class Applier {
    * Applies one entry, and returns its work (estimated cost). The estimate includes stock movements that the commands
    * do not list, such as those of a bundle's components.
    */
-  #apply({ index, term, batch, proposed, work }: DecodedEntry, known: StoredRowCache): number {
+  #applyEntry({ index, term, batch, proposed, work }: DecodedEntry, known: StoredRowCache): number {
     const { market, store, applied, onEntry } = this.#host;
     if (batch === undefined) {
       applied.advance(index, market.position);
@@ -239,10 +239,10 @@ export class Applier {
     return Math.max(work, workPerPart * movements.length);
   }
 
-  #compact(): void {
+  #compactLogIfDue(): void {
     const { log, store } = this.#host;
-    if (store.flushed < this.#compacted + compactEveryEntries) return;
-    this.#compacted = store.flushed;
+    if (store.flushed < this.#compactedIndex + compactEveryEntries) return;
+    this.#compactedIndex = store.flushed;
     log.compact(this.#host.compactable(store.flushed));
   }
 }

@@ -15,7 +15,7 @@ export const applyPauseMs = 20;
  * A follower does not pause after applying this much work (market/values/work.ts) at once, because even larger batches
  * would save nothing.
  */
-const bulkWork = workPerTurn / 2;
+const workWithoutPause = workPerTurn / 2;
 
 export class ApplyPace {
   readonly #isAwaited: () => boolean;
@@ -31,7 +31,7 @@ export class ApplyPace {
    * the estimated cost of the entries just applied.
    */
   pauseAfter(work: number): Promise<void> | undefined {
-    if (work >= bulkWork || this.#isAwaited()) return undefined;
+    if (work >= workWithoutPause || this.#isAwaited()) return undefined;
     return new Promise((end) => {
       this.#pause = { timer: setTimeout(() => this.endPause(), applyPauseMs), end };
     });

@@ -11,7 +11,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import type { Command } from "../../app/schema.ts";
 import { decodeCommand, encodeCommand, latestRules } from "../../app/schema.ts";
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
-import { OperatingFailure, systemCode } from "../../lib/failure.ts";
+import { OperatingFailure, systemErrorCode } from "../../lib/failure.ts";
 import { hash128 } from "../../lib/hash128.ts";
 import { bootstrapCommand } from "../../market/core/bootstrap.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
@@ -56,7 +56,7 @@ export function readBootstrapFile(path: string): BootstrapCommands {
         await file.close();
       }
     } catch (error) {
-      if (!(error instanceof DecodeError) && systemCode(error) === undefined) throw error;
+      if (!(error instanceof DecodeError) && systemErrorCode(error) === undefined) throw error;
       throw new OperatingFailure(
         "wrong-data",
         `The initial items of the market cannot be read from ${path}: ${(error as Error).message}. ` +

@@ -17,9 +17,9 @@ import { StoredRowCache } from "../../market/state/stored-rows.ts";
 import { Bootstrapper } from "./bootstrapper.ts";
 
 const items = Array.from({ length: 20 }, (_, i) => ({ name: `item ${i}.`, priceMinor: 1, quantity: 1 }));
-const large: MarketDefinition = { ...goods, items };
+const largeMarket: MarketDefinition = { ...goods, items };
 
-function log() {
+function createFakeLog() {
   const market = emptyMarket();
   const waiting: Command[] = [];
   const state = { refuses: false, unreadable: false, appended: 0, problems: [] as string[] };
@@ -29,7 +29,7 @@ function log() {
       market,
       commands: async (there) => {
         if (state.unreadable) throw new OperatingFailure("wrong-data", "no items");
-        return bootstrapCommand(latestRules, large, there, 2);
+        return bootstrapCommand(latestRules, largeMarket, there, 2);
       },
       leads: () => leaderTerm.leads,
       append: (command) => {
@@ -51,10 +51,10 @@ function log() {
   return { market, waiting, state, leader, applyNext };
 }
 
-const names = items.map(({ name }) => name);
+const itemNames = items.map(({ name }) => name);
 
 test("the leader appends each bootstrap command once, with at most four unapplied at a time", async () => {
-  const { market, waiting, state, leader, applyNext } = log();
+  const { market, waiting, state, leader, applyNext } = createFakeLog();
   const { bootstrapper } = leader();
   bootstrapper.proceed();
   while (!isBootstrapped(market)) {
@@ -67,13 +67,13 @@ test("the leader appends each bootstrap command once, with at most four unapplie
   assert.equal(state.appended, 10);
   assert.deepEqual(
     market.items.map(({ name }) => name),
-    names,
+    itemNames,
   );
 });
 
 test("a new leader resumes the bootstrap after the last applied command, even if its predecessor's other commands were lost", async () => {
   for (let applied = 0; applied <= 3; applied++) {
-    const { market, waiting, leader, applyNext } = log();
+    const { market, waiting, leader, applyNext } = createFakeLog();
     const first = leader();
     first.bootstrapper.proceed();
     await setImmediate();
@@ -90,13 +90,13 @@ test("a new leader resumes the bootstrap after the last applied command, even if
     }
     assert.deepEqual(
       market.items.map(({ name }) => name),
-      names,
+      itemNames,
     );
   }
 });
 
 test("if the log refuses a bootstrap command, the leader retries at the next call of proceed()", async () => {
-  const { market, state, leader, applyNext } = log();
+  const { market, state, leader, applyNext } = createFakeLog();
   const { bootstrapper } = leader();
   state.refuses = true;
   bootstrapper.proceed();
@@ -112,7 +112,7 @@ test("if the log refuses a bootstrap command, the leader retries at the next cal
 });
 
 test("a leader that cannot read the initial items reports the problem once, and resumes the bootstrap when it can", async () => {
-  const { market, state, leader, applyNext } = log();
+  const { market, state, leader, applyNext } = createFakeLog();
   const { bootstrapper } = leader();
   state.unreadable = true;
   for (let i = 0; i < 3; i++) {

@@ -11,7 +11,7 @@ import { isBootstrapped, type Market } from "../../market/state/market.ts";
  * The maximum number of bootstrap commands that are appended but not yet applied. Allowing several lets the leader read
  * the next command while the disks write.
  */
-const inFlightMax = 4;
+const unappliedCommandsMax = 4;
 
 /**
  * Returns the next bootstrap command for a market that has `existingItems` items, or the command that creates the
@@ -40,8 +40,8 @@ export class Bootstrapper {
    * The number of items that the market will have once all appended commands are applied; `undefined` before the first
    * command.
    */
-  #items: number | undefined;
-  #itemCount = 0;
+  #appendedItemCount: number | undefined;
+  #totalItemCount = 0;
   /**
    * One element per appended command that may not be applied yet: the number of items that the market has before that
    * command.
@@ -55,18 +55,18 @@ export class Bootstrapper {
     this.#host = host;
     const { definition, items } = host.market;
     if (definition === undefined) return;
-    this.#items = items.length;
-    this.#itemCount = definition.itemCount ?? 0;
+    this.#appendedItemCount = items.length;
+    this.#totalItemCount = definition.itemCount ?? 0;
   }
 
   /**
-   * Appends further bootstrap commands, up to `inFlightMax` unapplied ones. Call it when the term begins, after each
+   * Appends further bootstrap commands, up to `unappliedCommandsMax` unapplied ones. Call it when the term begins, after each
    * applied entry, and periodically.
    */
   proceed(): void {
     if (this.#proceeding || isBootstrapped(this.#host.market)) return;
     this.#proceeding = true;
-    this.#append().then(
+    this.#appendCommands().then(
       () => {
         this.#proceeding = false;
       },
@@ -76,13 +76,14 @@ export class Bootstrapper {
 
   get #mayAppend(): boolean {
     const { market } = this.#host;
-    if (this.#items !== undefined && this.#items >= this.#itemCount) return false;
+    if (this.#appendedItemCount !== undefined && this.#appendedItemCount >= this.#totalItemCount)
+      return false;
     const existingItems = market.definition === undefined ? -1 : market.items.length;
     this.#inFlight = this.#inFlight.filter((before) => before >= existingItems);
-    return this.#inFlight.length < inFlightMax;
+    return this.#inFlight.length < unappliedCommandsMax;
   }
 
-  async #append(): Promise<void> {
+  async #appendCommands(): Promise<void> {
     const { leads, append } = this.#host;
     while (leads() && this.#mayAppend) {
       const command = await this.#nextCommand();
@@ -93,15 +94,15 @@ export class Bootstrapper {
         if (error instanceof OperatingFailure) return;
         throw error;
       }
-      this.#inFlight.push(this.#items ?? -1);
-      this.#appended(command);
+      this.#inFlight.push(this.#appendedItemCount ?? -1);
+      this.#recordAppended(command);
     }
   }
 
   async #nextCommand(): Promise<Command | undefined> {
     const { commands, onProblem } = this.#host;
     try {
-      return await commands(this.#items);
+      return await commands(this.#appendedItemCount);
     } catch (error) {
       if (!(error instanceof OperatingFailure)) throw error;
       if (error.message !== this.#lastProblem) onProblem(error.message);
@@ -110,10 +111,10 @@ export class Bootstrapper {
     }
   }
 
-  #appended(command: Command): void {
+  #recordAppended(command: Command): void {
     if (command.kind === "found") {
-      this.#items = command.definition.items.length;
-      this.#itemCount = command.definition.itemCount ?? 0;
-    } else if (command.kind === "found-items") this.#items = command.after + command.items.length;
+      this.#appendedItemCount = command.definition.items.length;
+      this.#totalItemCount = command.definition.itemCount ?? 0;
+    } else if (command.kind === "found-items") this.#appendedItemCount = command.after + command.items.length;
   }
 }

@@ -7,7 +7,7 @@
 
 import { ByteReader } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
-import type { Outgoing } from "../../lib/net/frame.ts";
+import type { OutgoingFrame } from "../../lib/net/frame.ts";
 import { preEncodedFrame } from "../../lib/net/frame.ts";
 import type { LogIndex, Position } from "../../lib/units.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
@@ -19,7 +19,7 @@ import { applyPauseMs } from "./apply-pace.ts";
 
 const encodedChange = preEncodedFrame(serviceFrames.change);
 
-const limits = {
+const catalogLinkLimits = {
   /** The number of item rows in one part of a snapshot: a few milliseconds of work. */
   partRows: 5_000,
   partBytes: 1024 * 1024,
@@ -47,15 +47,15 @@ export interface ItemsSnapshot {
 export class CatalogLink {
   /** The newest version of the market's rules that this catalog supports, according to its own report. */
   knownRules = 1;
-  #awaited = Number.POSITIVE_INFINITY;
+  #awaitedPosition = Number.POSITIVE_INFINITY;
   /** The position of the last change that was sent or queued. */
-  #position = 0;
+  #lastChangePosition = 0;
   readonly #connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">;
   /** The snapshot that is being sent. Undefined once its last part is sent. */
   #snapshot: ItemsSnapshot | undefined;
   /** How many of the snapshot's rows are sent. */
   #sentRows = 0;
-  #queued: Uint8Array[] = [];
+  #queuedChanges: Uint8Array[] = [];
   #queuedChangeBytes = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -68,18 +68,18 @@ export class CatalogLink {
    * no change is delayed for it.
    */
   get awaited(): number {
-    return this.#awaited;
+    return this.#awaitedPosition;
   }
 
   /** Records that a reader of the catalog waits for this position, and sends the delayed changes at once. */
   waitFor(position: Position): void {
-    this.#awaited = position;
-    if (this.#snapshot === undefined) this.#sendQueued();
+    this.#awaitedPosition = position;
+    if (this.#snapshot === undefined) this.#sendQueuedChanges();
   }
 
   /** Asks the catalog to report from now on which position its readers wait for. */
-  askForAwaited(): void {
-    this.#awaited = 0;
+  requestAwaitedPositions(): void {
+    this.#awaitedPosition = 0;
     this.#send(serviceFrames.reportAwaited, {});
   }
 
@@ -101,19 +101,19 @@ export class CatalogLink {
    * being sent. With `mayWait`, it may also be delayed briefly, to be sent together with later changes.
    */
   sendChange(body: Uint8Array, position: Position, mayWait: boolean): void {
-    const isAwaited = this.#awaited > this.#position;
-    this.#position = position;
+    const isAwaited = this.#awaitedPosition > this.#lastChangePosition;
+    this.#lastChangePosition = position;
     if (this.#snapshot === undefined) {
-      if (!mayWait || isAwaited || this.#queuedChangeBytes + body.length > limits.partBytes) {
-        this.#sendQueued();
+      if (!mayWait || isAwaited || this.#queuedChangeBytes + body.length > catalogLinkLimits.partBytes) {
+        this.#sendQueuedChanges();
         this.#sendChangeFrame(body);
         return;
       }
-      this.#timer ??= setTimeout(() => this.#sendQueued(), applyPauseMs);
+      this.#timer ??= setTimeout(() => this.#sendQueuedChanges(), applyPauseMs);
     }
-    this.#queued.push(body.slice());
+    this.#queuedChanges.push(body.slice());
     this.#queuedChangeBytes += body.length;
-    if (this.#queuedChangeBytes > limits.queuedChangeBytes)
+    if (this.#queuedChangeBytes > catalogLinkLimits.queuedChangeBytes)
       this.disconnect("the catalog reads the initial items too slowly");
   }
 
@@ -127,24 +127,24 @@ export class CatalogLink {
   closed(): void {
     clearTimeout(this.#timer);
     this.#snapshot = undefined;
-    this.#queued = [];
+    this.#queuedChanges = [];
     this.#queuedChangeBytes = 0;
   }
 
   #sendParts(): void {
     const state = this.#snapshot;
     if (state === undefined) return;
-    const full = this.#connection.queuedBytes > limits.unreadBytes;
+    const full = this.#connection.queuedBytes > catalogLinkLimits.unreadBytes;
     const last = !full && this.#sendPart(state);
-    if (!last) this.#timer = setTimeout(() => this.#sendParts(), full ? limits.pollMs : 0);
-    else this.#sendQueued();
+    if (!last) this.#timer = setTimeout(() => this.#sendParts(), full ? catalogLinkLimits.pollMs : 0);
+    else this.#sendQueuedChanges();
   }
 
   /** Sends the snapshot's next part, and returns whether it was the last. */
   #sendPart(state: ItemsSnapshot): boolean {
     const { index, position } = state;
-    const next = state.rows.slice(this.#sentRows, this.#sentRows + limits.partRows);
-    const { rows } = encodeRows(next, itemsTable.row.write, limits.partBytes);
+    const next = state.rows.slice(this.#sentRows, this.#sentRows + catalogLinkLimits.partRows);
+    const { rows } = encodeRows(next, itemsTable.row.write, catalogLinkLimits.partBytes);
     this.#sentRows += new ByteReader(rows).varint();
     const more = this.#sentRows < state.rows.length;
     if (!more) this.#snapshot = undefined;
@@ -153,11 +153,11 @@ export class CatalogLink {
     return !more;
   }
 
-  #sendQueued(): void {
+  #sendQueuedChanges(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    const queued = this.#queued;
-    this.#queued = [];
+    const queued = this.#queuedChanges;
+    this.#queuedChanges = [];
     this.#queuedChangeBytes = 0;
     for (const body of queued) this.#sendChangeFrame(body);
   }
@@ -166,7 +166,7 @@ export class CatalogLink {
     this.#send(encodedChange, body);
   }
 
-  #send<T>(frame: Outgoing<T>, value: T): void {
+  #send<T>(frame: OutgoingFrame<T>, value: T): void {
     if (this.#connection.closed || this.#connection.send(frame, value)) return;
     this.disconnect("the catalog does not read the change feed");
   }

@@ -11,7 +11,7 @@ import {
 import { emptyMarket, latestRules } from "../../app/schema.ts";
 import { ByteReader } from "../../lib/bytes.ts";
 import { longTest } from "../../lib/depth.test-support.ts";
-import type { Outgoing } from "../../lib/net/frame.ts";
+import type { OutgoingFrame } from "../../lib/net/frame.ts";
 import { wireLimits } from "../../lib/net/frame-limits.ts";
 import type { Term } from "../../lib/units.ts";
 import { logIndex, position } from "../../lib/units.ts";
@@ -46,7 +46,7 @@ function createFeed(t: TestContext, items = 3, leads = false) {
     get held() {
       return holders.held;
     },
-    broadcast: ({ kind }: Outgoing<Uint8Array>, body: Uint8Array) => {
+    broadcast: ({ kind }: OutgoingFrame<Uint8Array>, body: Uint8Array) => {
       holders.sent.push({ kind, body: body.slice() });
     },
   };
@@ -78,7 +78,7 @@ function createFeed(t: TestContext, items = 3, leads = false) {
   return { shop, feed, holders, catalog, run };
 }
 
-function rowsOf(bytes: Uint8Array): ItemRow[] {
+function decodeRows(bytes: Uint8Array): ItemRow[] {
   const reader = new ByteReader(bytes);
   const rows = Array.from({ length: reader.varint() }, () => itemsTable.row.read(reader));
   reader.end();
@@ -94,14 +94,14 @@ function catalogStateFrom(connection: FakeConnection) {
     if (frame.kind === feedItems.kind) {
       assert.ok(at === undefined, "a part behind the last one");
       const part = feedItems.read(body);
-      for (const row of rowsOf(part.rows)) items.set(row.id, row);
+      for (const row of decodeRows(part.rows)) items.set(row.id, row);
       if (part.last) at = { index: part.index, position: part.position };
     } else {
       assert.equal(frame.kind, change.kind);
       const { index, position, rows } = change.read(body);
       assert.ok(at !== undefined, "a change before the last part");
       assert.equal(index, at.index + 1);
-      for (const row of rowsOf(rows)) items.set(row.id, row);
+      for (const row of decodeRows(rows)) items.set(row.id, row);
       at = { index, position };
     }
   }
@@ -125,7 +125,7 @@ test("a catalog receives all items first, then the changed rows of every entry",
   assert.deepEqual(at, { index: 5, position: shop.market.position });
   const changes = connection.sent(change);
   assert.deepEqual(
-    changes.map((one) => rowsOf(one.rows).length),
+    changes.map((one) => decodeRows(one.rows).length),
     [2, 0, 1],
   );
 });
@@ -224,7 +224,7 @@ longTest(
     assert.equal(connection.closed, true);
     assert.equal(holders.sent.length, 1);
     const pushed = change.read(new ByteReader(holders.sent[0]?.body ?? new Uint8Array()));
-    assert.deepEqual([pushed.position, rowsOf(pushed.rows)], [shop.market.position, []]);
+    assert.deepEqual([pushed.position, decodeRows(pushed.rows)], [shop.market.position, []]);
   },
 );
 
@@ -251,7 +251,7 @@ test("a leader delays changes to send them to a catalog in bulk, unless a reader
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { shop, feed, catalog, run } = createFeed(t, 3, true);
   const { connection, link } = catalog();
-  link.askForAwaited();
+  link.requestAwaitedPositions();
   feed.follow(link);
   const sent = () => connection.frames.filter(({ kind }) => kind === change.kind).length;
   run(0);

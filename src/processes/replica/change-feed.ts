@@ -37,9 +37,9 @@ export class ChangeFeed {
   readonly #host: ChangeFeedHost;
   readonly #catalogs = new Set<CatalogLink>();
   /** Catalogs that wait until the market has all of its initial items. */
-  readonly #waiting = new Set<CatalogLink>();
+  readonly #waitingCatalogs = new Set<CatalogLink>();
   /** The buffer in which every change is encoded. */
-  readonly #body = new ByteWriter(4_096);
+  readonly #encodeBuffer = new ByteWriter(4_096);
 
   constructor(host: ChangeFeedHost) {
     this.#host = host;
@@ -52,7 +52,7 @@ export class ChangeFeed {
   follow(link: CatalogLink): void {
     const { market, applied } = this.#host;
     if (!isBootstrapped(market)) {
-      this.#waiting.add(link);
+      this.#waitingCatalogs.add(link);
       return;
     }
     if (!this.#sendGateNotice(link, this.#host.notice())) return;
@@ -78,10 +78,10 @@ export class ChangeFeed {
   }
 
   /** Starts the feed for the catalogs that were waiting for the market to have all its initial items. */
-  #followWaiting(): void {
-    if (this.#waiting.size === 0 || !isBootstrapped(this.#host.market)) return;
-    const waiting = [...this.#waiting];
-    this.#waiting.clear();
+  #startWaitingCatalogs(): void {
+    if (this.#waitingCatalogs.size === 0 || !isBootstrapped(this.#host.market)) return;
+    const waiting = [...this.#waitingCatalogs];
+    this.#waitingCatalogs.clear();
     for (const link of waiting) this.follow(link);
   }
 
@@ -90,7 +90,7 @@ export class ChangeFeed {
    * started yet.
    */
   get knownRules(): number {
-    const links = [...this.#catalogs, ...this.#waiting];
+    const links = [...this.#catalogs, ...this.#waitingCatalogs];
     return Math.min(latestRules, ...links.map((link) => link.knownRules));
   }
 
@@ -102,7 +102,7 @@ export class ChangeFeed {
 
   leave(link: CatalogLink): void {
     this.#catalogs.delete(link);
-    this.#waiting.delete(link);
+    this.#waitingCatalogs.delete(link);
   }
 
   /**
@@ -113,17 +113,17 @@ export class ChangeFeed {
    */
   publish(index: LogIndex, items: readonly ItemRow[]): void {
     const { market, leases, leads } = this.#host;
-    if (this.#waiting.size > 0) {
-      this.#followWaiting();
+    if (this.#waitingCatalogs.size > 0) {
+      this.#startWaitingCatalogs();
       return;
     }
     if (this.#catalogs.size === 0 && !leases.held) return;
     const page = encodeRows(items, itemsTable.row.write, changeBytesMax);
     if (page.more) this.restart();
     const { rows } = page.more ? encodeRows([], itemsTable.row.write) : page;
-    this.#body.reset();
-    serviceFrames.change.write(this.#body, { index, position: market.position, rows });
-    const body = this.#body.peek();
+    this.#encodeBuffer.reset();
+    serviceFrames.change.write(this.#encodeBuffer, { index, position: market.position, rows });
+    const body = this.#encodeBuffer.peek();
     for (const link of this.#catalogs) link.sendChange(body, market.position, leads());
     leases.broadcast(encodedChange, body);
   }
@@ -135,6 +135,6 @@ export class ChangeFeed {
   restart(): void {
     for (const link of this.#catalogs) link.disconnect("the change feed was restarted from a new state");
     this.#catalogs.clear();
-    this.#followWaiting();
+    this.#startWaitingCatalogs();
   }
 }

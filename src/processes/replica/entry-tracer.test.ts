@@ -7,9 +7,9 @@ import { logIndex, term } from "../../lib/units.ts";
 import type { ProcessEvent } from "../../protocol/process.ts";
 import { EntryTracer, type EntryTracerHost } from "./entry-tracer.ts";
 
-function textsIn(value: unknown): readonly string[] {
+function collectStrings(value: unknown): readonly string[] {
   if (typeof value === "string") return [value];
-  return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
+  return typeof value === "object" && value !== null ? Object.values(value).flatMap(collectStrings) : [];
 }
 
 test("the trace of any command contains no client-supplied text, only kinds, refusal reasons and item names", () => {
@@ -32,7 +32,7 @@ test("the trace of any command contains no client-supplied text, only kinds, ref
         const allowed = ["frontend-1#1", "buy", "sell", command.kind, reply?.kind, reason, ...names];
         assert.equal(events.length, reply === undefined ? 1 : 2);
         for (const { kind: _, ...fields } of events.splice(0))
-          for (const text of textsIn(fields)) assert.ok(allowed.includes(text), text);
+          for (const text of collectStrings(fields)) assert.ok(allowed.includes(text), text);
       }
     }),
   );

@@ -4,7 +4,7 @@ import { schema } from "../../app/schema.ts";
 import type { ItemId, LogIndex, Position, ReplicaId } from "../../lib/units.ts";
 import { type Market, resolveItem } from "../../market/state/market.ts";
 import type { ProcessHost } from "../../protocol/process.ts";
-import { excerpt } from "../../protocol/request-events.ts";
+import { takeExcerpt } from "../../protocol/request-events.ts";
 import type { ReplicatedLog } from "../../replication/log/port.ts";
 import type { AppliedEntry } from "./applier.ts";
 
@@ -35,17 +35,17 @@ export interface EntryTracerHost {
  * Summarises a command for a trace. The command's own description is not used, because it may contain a hold id or
  * client-supplied text.
  */
-function summaryOf(command: Command, market: Market) {
+function summarizeCommand(command: Command, market: Market) {
   const items = schema.kindOf(command).claims?.(command) ?? [];
   const quantities: readonly { readonly quantity: number }[] = ("lines" in command && command.lines) || [];
   const lines = items.map((item, i) => ({ item, quantity: quantities[i]?.quantity ?? 0 }));
   return {
     action: command.kind === "place" ? command.side : command.kind,
-    lines: excerpt(lines, ({ item, quantity }) => ({ name: resolveItem(market, item)?.name, quantity })),
+    lines: takeExcerpt(lines, ({ item, quantity }) => ({ name: resolveItem(market, item)?.name, quantity })),
   };
 }
 
-function outcomeOf(reply: Reply) {
+function summarizeReply(reply: Reply) {
   return {
     outcome: reply.kind,
     reason: reply.kind === "refused" ? reply.refusal.reason : undefined,
@@ -59,39 +59,43 @@ const isRestock = (change: { kind: string }): change is { kind: string; item: It
 export class EntryTracer {
   readonly #host: EntryTracerHost;
   /** The commands being traced. This map stays small, because front-ends trace only a sample of their requests. */
-  readonly #traced = new Map<Command, TracedCommand>();
+  readonly #tracedCommands = new Map<Command, TracedCommand>();
 
   constructor(host: EntryTracerHost) {
     this.#host = host;
-    host.log.onStored?.((replica, through) => this.#stored(replica, through));
+    host.log.onStored?.((replica, through) => this.#reportStored(replica, through));
   }
 
   follow(command: Command, request: string): void {
     this.#forgetExpired();
-    this.#traced.set(command, { request, storedBy: new Set(), untilMs: this.#host.now() + traceDurationMs });
+    this.#tracedCommands.set(command, {
+      request,
+      storedBy: new Set(),
+      untilMs: this.#host.now() + traceDurationMs,
+    });
   }
 
   /** Stops tracing at the end of the term, because the next leader may put other commands at the same indexes. */
   termEnded(): void {
-    this.#traced.clear();
+    this.#tracedCommands.clear();
   }
 
   /** Records that an entry was appended. `position` is that of its last command. */
   appended(entry: LogIndex, position: Position, commands: readonly Command[]): void {
-    if (this.#traced.size === 0) return;
+    if (this.#tracedCommands.size === 0) return;
     const { process, market } = this.#host;
-    for (const [command, traced] of this.#traced) {
+    for (const [command, traced] of this.#tracedCommands) {
       if (traced.entry !== undefined || !commands.includes(command)) continue;
       traced.entry = entry;
       const step = { request: traced.request, entry, position, commands: commands.length };
-      process.emit({ kind: "entry-appended", ...step, ...summaryOf(command, market) });
+      process.emit({ kind: "entry-appended", ...step, ...summarizeCommand(command, market) });
     }
   }
 
-  #stored(replica: ReplicaId, through: LogIndex): void {
-    if (this.#traced.size === 0) return;
+  #reportStored(replica: ReplicaId, through: LogIndex): void {
+    if (this.#tracedCommands.size === 0) return;
     const { process, log } = this.#host;
-    for (const { request, entry, storedBy } of this.#traced.values()) {
+    for (const { request, entry, storedBy } of this.#tracedCommands.values()) {
       if (entry === undefined || entry > through || storedBy.has(replica)) continue;
       storedBy.add(replica);
       const follower = replica === log.leadership.leader ? undefined : `order-${replica}`;
@@ -106,12 +110,12 @@ export class EntryTracer {
   applied({ index: entry, commands, replies, journal }: AppliedEntry): void {
     const { process, now } = this.#host;
     if (process.tracesRequests === true) this.#reportRestocks(journal);
-    if (this.#traced.size === 0) return;
-    for (const [command, traced] of this.#traced) {
+    if (this.#tracedCommands.size === 0) return;
+    for (const [command, traced] of this.#tracedCommands) {
       const reply = traced.entry === entry ? replies[commands.indexOf(command)] : undefined;
       if (reply === undefined) continue;
       traced.untilMs = now() + lateAcknowledgementMs;
-      process.emit({ kind: "entry-applied", request: traced.request, entry, ...outcomeOf(reply) });
+      process.emit({ kind: "entry-applied", request: traced.request, entry, ...summarizeReply(reply) });
     }
     this.#forgetExpired();
   }
@@ -120,7 +124,7 @@ export class EntryTracer {
     const { process, market } = this.#host;
     const restocks = journal.flatMap(({ entries }) => entries.filter(isRestock));
     if (restocks.length === 0) return;
-    const items = excerpt(restocks, ({ item: id, units }) => {
+    const items = takeExcerpt(restocks, ({ item: id, units }) => {
       return { name: resolveItem(market, { kind: "id", id })?.name ?? "", quantity: units };
     });
     process.emit({ kind: "items-restocked", items });
@@ -128,6 +132,7 @@ export class EntryTracer {
 
   #forgetExpired(): void {
     const nowMs = this.#host.now();
-    for (const [command, { untilMs }] of this.#traced) if (untilMs < nowMs) this.#traced.delete(command);
+    for (const [command, { untilMs }] of this.#tracedCommands)
+      if (untilMs < nowMs) this.#tracedCommands.delete(command);
   }
 }

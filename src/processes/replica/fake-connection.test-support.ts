@@ -1,7 +1,7 @@
 /** A connection that records the frames sent on it. */
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
-import type { Frame, Outgoing } from "../../lib/net/frame.ts";
+import type { Frame, OutgoingFrame } from "../../lib/net/frame.ts";
 
 export interface SentFrame {
   readonly kind: number;
@@ -15,11 +15,11 @@ export class FakeConnection
   closed = false;
   /** The number of bytes that this fake reports as waiting to be sent. Tests set it to simulate a slow reader. */
   queuedBytes = 0;
-  #sent = Promise.withResolvers<void>();
+  #nextSend = Promise.withResolvers<void>();
   /** Frames queued by `sendWithNext`, which the next call of `send` delivers. */
   readonly #unsent: SentFrame[] = [];
 
-  sendWithNext<T>({ kind, write }: Outgoing<T>, value: T): boolean {
+  sendWithNext<T>({ kind, write }: OutgoingFrame<T>, value: T): boolean {
     if (this.closed) return false;
     const body = new ByteWriter(64);
     write(body, value);
@@ -27,11 +27,11 @@ export class FakeConnection
     return true;
   }
 
-  send<T>(frame: Outgoing<T>, value: T): boolean {
+  send<T>(frame: OutgoingFrame<T>, value: T): boolean {
     if (!this.sendWithNext(frame, value)) return false;
     this.frames.push(...this.#unsent.splice(0));
-    this.#sent.resolve();
-    this.#sent = Promise.withResolvers();
+    this.#nextSend.resolve();
+    this.#nextSend = Promise.withResolvers();
     return true;
   }
 
@@ -51,7 +51,7 @@ export class FakeConnection
     for (;;) {
       const found = this.sent(frame).find(holds);
       if (found !== undefined) return found;
-      await this.#sent.promise;
+      await this.#nextSend.promise;
     }
   }
 

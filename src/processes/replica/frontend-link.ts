@@ -1,7 +1,7 @@
 /** A replica's connection to one front-end. The outcomes of consecutive entries are sent in one frame. */
 import type { FailureCode } from "../../lib/failure.ts";
 import type { Connection } from "../../lib/net/connection.ts";
-import type { Outgoing } from "../../lib/net/frame.ts";
+import type { OutgoingFrame } from "../../lib/net/frame.ts";
 import {
   createRequester,
   FrameBatcher,
@@ -39,12 +39,12 @@ export class FrontendLink {
   }
 
   /** Sends a frame at once. If the send buffer is full because the front-end is not reading, closes the connection. */
-  send<T>(frame: Outgoing<T>, value: T): void {
+  send<T>(frame: OutgoingFrame<T>, value: T): void {
     sendOrDisconnect(this.#connection, frame, value);
   }
 
   /** Queues a frame, which is sent together with the next call of `send`. */
-  sendWithNext<T>(frame: Outgoing<T>, value: T): void {
+  sendWithNext<T>(frame: OutgoingFrame<T>, value: T): void {
     if (!this.#connection.sendWithNext(frame, value)) this.send(frame, value);
   }
 }

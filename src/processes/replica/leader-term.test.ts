@@ -4,15 +4,15 @@ import { goods, inSession, named, openShop, order } from "../../app/fixture.test
 import type { Command } from "../../app/schema.ts";
 import { logIndex, position, term } from "../../lib/units.ts";
 import { allItems } from "../../market/state/market.ts";
-import { writeSetOf } from "./affected-items.ts";
+import { computeWriteSet } from "./affected-items.ts";
 import { LeaderTerm } from "./leader-term.ts";
 
 const tick: Command = { kind: "tick" };
-const session: Command = { kind: "open-session" };
+const openSessionCommand: Command = { kind: "open-session" };
 const { market } = openShop({ ...goods, restock: { everyTicks: 100, when: 0, to: 1 } });
 
 function append(leaderTerm: LeaderTerm, index: number, commands: readonly Command[]): void {
-  const writeSet = writeSetOf(market, commands, leaderTerm.unapplied, () => undefined);
+  const writeSet = computeWriteSet(market, commands, leaderTerm.unapplied, () => undefined);
   leaderTerm.appended(logIndex(index), commands.length, writeSet);
 }
 
@@ -27,7 +27,7 @@ test("the leader's safety check throws if an applied entry changed an item that 
 
 test("the leader tracks the position and the ticks of entries that are appended but not yet applied", () => {
   const leaderTerm = new LeaderTerm(term(4), position(10));
-  append(leaderTerm, 7, [session, tick]);
+  append(leaderTerm, 7, [openSessionCommand, tick]);
   append(leaderTerm, 9, [tick]);
   assert.equal(leaderTerm.position, 13);
   assert.deepEqual(leaderTerm.unapplied, {

@@ -6,7 +6,7 @@
 
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, type Position, position, type Term } from "../../lib/units.ts";
-import type { Unapplied } from "../../market/core/write-set.ts";
+import type { UnappliedEntries } from "../../market/core/write-set.ts";
 import { sumForecasts, type WriteSet } from "../../market/core/write-set.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 
@@ -26,7 +26,7 @@ export class LeaderTerm {
   readonly startedMs = performance.now();
   #position: Position;
   /** The entries that are appended and not yet applied, ascending by index. The log limits how many can be uncommitted. */
-  readonly #pending: PendingEntry[] = [];
+  readonly #unappliedEntries: PendingEntry[] = [];
 
   /** `applied` is the market's position after applying every entry that was in the log when the term began. */
   constructor(term: Term, applied: Position) {
@@ -40,17 +40,17 @@ export class LeaderTerm {
   }
 
   /** The predicted effects of the commands that are appended but not yet applied. */
-  get unapplied(): Unapplied {
-    const forecast = sumForecasts(this.#pending.map(({ writeSet }) => writeSet.forecast));
+  get unapplied(): UnappliedEntries {
+    const forecast = sumForecasts(this.#unappliedEntries.map(({ writeSet }) => writeSet.forecast));
     return Object.assign(forecast, { writeSets: this.writeSets });
   }
 
-  readonly writeSets = (): readonly WriteSet[] => this.#pending.map(({ writeSet }) => writeSet);
+  readonly writeSets = (): readonly WriteSet[] => this.#unappliedEntries.map(({ writeSet }) => writeSet);
 
   /** Records an entry that this replica has just appended. `commands` is the number of commands in it. */
   appended(index: LogIndex, commands: number, writeSet: WriteSet): void {
     this.#position = position(this.#position + commands);
-    this.#pending.push({
+    this.#unappliedEntries.push({
       index,
       position: this.#position,
       writeSet,
@@ -63,14 +63,14 @@ export class LeaderTerm {
    * position, or the changed items, differ from what was predicted when the entry was appended.
    */
   applied(index: LogIndex, reached: Position, changed: readonly ItemRow[]): void {
-    const [first] = this.#pending;
+    const [first] = this.#unappliedEntries;
     if (first === undefined || first.index > index) return;
     assert(
       first.index === index && first.position === reached,
       () =>
         `entry ${index} ended at position ${reached}, but the leader expected entry ${first.index} to end at ${first.position}`,
     );
-    this.#pending.shift();
+    this.#unappliedEntries.shift();
     const { writeSet, itemCount } = first;
     // Every changed item must have been invalidated, or a cache could keep serving its old value.
     for (const { id } of writeSet.all ? [] : changed)

@@ -6,7 +6,7 @@ import { sumForecasts } from "../../market/core/write-set.ts";
 import type { InvalidationScope, LeaseGrant } from "../../protocol/lease.ts";
 import { claimLimits } from "../../protocol/lease.ts";
 import { serviceFrames } from "../../protocol/service.ts";
-import { writeSetOf } from "./affected-items.ts";
+import { computeWriteSet } from "./affected-items.ts";
 import { FakeConnection } from "./fake-connection.test-support.ts";
 import { FrontendLink } from "./frontend-link.ts";
 import { LeaderTerm } from "./leader-term.ts";
@@ -75,14 +75,14 @@ test("a lease session starts at the position of the newest appended command, and
   state.leaderTerm?.appended(
     logIndex(9),
     1,
-    writeSetOf(emptyMarket(), [], sumForecasts([]), () => undefined),
+    computeWriteSet(emptyMarket(), [], sumForecasts([]), () => undefined),
   );
   const one = frontend("frontend-1");
   assert.deepEqual(one.ask(0), { request: 1, term: 3, session: 1, remainingMs: leaseMs, start: 41 });
   state.leaderTerm?.appended(
     logIndex(10),
     1,
-    writeSetOf(emptyMarket(), [], sumForecasts([]), () => undefined),
+    computeWriteSet(emptyMarket(), [], sumForecasts([]), () => undefined),
   );
   assert.deepEqual(one.ask(1), { request: 2, term: 3, session: 1, remainingMs: leaseMs, start: 41 });
   assert.deepEqual(events, ["lease-granted frontend-1 1"]);

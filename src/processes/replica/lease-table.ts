@@ -14,7 +14,7 @@
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
-import type { Outgoing } from "../../lib/net/frame.ts";
+import type { OutgoingFrame } from "../../lib/net/frame.ts";
 import { preEncodedFrame } from "../../lib/net/frame.ts";
 import { type LogIndex, logIndex, type Position } from "../../lib/units.ts";
 import { type ClaimableItem, type ClaimKey, isClaimed } from "../../market/items/claimed-items.ts";
@@ -58,7 +58,7 @@ interface SentInvalidation {
   readonly at: number;
 }
 
-interface Session {
+interface LeaseSession {
   /** The session number, which identifies the lease holder both in the log and in frames to the front-end. */
   readonly number: number;
   readonly start: Position;
@@ -85,18 +85,18 @@ export class LeaseTable {
   /** The number of entries so far whose invalidation named at least one item or list. */
   invalidations = 0;
   readonly #host: LeaseTableHost;
-  readonly #sessions = new Map<LeaseLink, Session>();
+  readonly #sessions = new Map<LeaseLink, LeaseSession>();
   /** Lease requests that will be retried once a majority has confirmed this leader; at most one per front-end. */
-  readonly #deferred = new Map<LeaseLink, LeaseRequest>();
+  readonly #deferredRequests = new Map<LeaseLink, LeaseRequest>();
   /** The last session number. It is never reset in this process, so that no number is reused in a later term. */
-  #lastNumber = 0;
+  #lastSessionNumber = 0;
   readonly #penalties = new LeasePenalties();
   /** The buffer in which every invalidation is encoded. */
-  readonly #body = new ByteWriter(1_024);
+  readonly #encodeBuffer = new ByteWriter(1_024);
 
   constructor(host: LeaseTableHost) {
     this.#host = host;
-    host.leases.onRecall(() => this.#recall());
+    host.leases.onRecall(() => this.#recallLeases());
   }
 
   /** Whether any front-end may hold a lease. */
@@ -119,13 +119,13 @@ export class LeaseTable {
    */
   request(link: LeaseLink, leaseRequest: LeaseRequest): void {
     const { request, session } = leaseRequest;
-    const isRetry = this.#deferred.get(link) === leaseRequest;
-    this.#deferred.delete(link);
+    const isRetry = this.#deferredRequests.get(link) === leaseRequest;
+    this.#deferredRequests.delete(link);
     const leaderTerm = this.#host.leaderTerm();
     if (leaderTerm === undefined) return;
     const now = this.#host.now();
     const previous = this.#sessions.get(link);
-    if (previous !== undefined && previous.expiresAtMs <= now) this.#expire(link);
+    if (previous !== undefined && previous.expiresAtMs <= now) this.#expireSession(link);
     else if (previous !== undefined) this.#penalizeIfSlow(link, previous);
     if (!this.#penalties.allows(link.name, now)) return;
     const held = this.#sessions.get(link);
@@ -133,7 +133,7 @@ export class LeaseTable {
       held.confirmed = true;
       const remainingMs = this.#host.leases.grant(session, false);
       if (remainingMs !== undefined) {
-        this.#grant(link, request, held, remainingMs, leaderTerm);
+        this.#sendGrant(link, request, held, remainingMs, leaderTerm);
         return;
       }
     } else if (held !== undefined && !held.confirmed) {
@@ -141,7 +141,7 @@ export class LeaseTable {
       // first, nobody would acknowledge invalidations for the first.
       return;
     }
-    const number = ++this.#lastNumber;
+    const number = ++this.#lastSessionNumber;
     const remainingMs = this.#host.leases.grant(number, true);
     if (remainingMs === undefined) {
       // The log grants no lease now. Keep any existing session until it expires, because the front-end relies on it
@@ -150,7 +150,7 @@ export class LeaseTable {
       return;
     }
     if (held !== undefined) this.leave(link);
-    const created: Session = {
+    const created: LeaseSession = {
       number,
       start: leaderTerm.position,
       expiresAtMs: 0,
@@ -161,7 +161,7 @@ export class LeaseTable {
       claims: undefined,
     };
     this.#sessions.set(link, created);
-    this.#grant(link, request, created, remainingMs, leaderTerm);
+    this.#sendGrant(link, request, created, remainingMs, leaderTerm);
     this.#host.onEvent({ kind: "lease-granted", holder: link.name, session: number });
   }
 
@@ -170,13 +170,13 @@ export class LeaseTable {
    * heartbeat round, and an idle leader has no recent one.
    */
   #retryAfterBarrier(link: LeaseLink, request: LeaseRequest): void {
-    this.#deferred.set(link, request);
+    this.#deferredRequests.set(link, request);
     const receivedMs = this.#host.now();
     this.#host.barrier().then(() => {
       // The front-end measures its lease from when it sent the request. A late grant would be useless to it, and would
       // only delay writes.
       const isRecent = this.#host.now() - receivedMs < leaseTimes.renewEveryMs;
-      if (isRecent && this.#deferred.get(link) === request) this.request(link, request);
+      if (isRecent && this.#deferredRequests.get(link) === request) this.request(link, request);
     }, ignoreOperatingFailure);
   }
 
@@ -211,14 +211,14 @@ export class LeaseTable {
     for (const [link, session] of this.#sessions) this.#endClaims(link, session);
   }
 
-  #endClaims(link: LeaseLink, session: Session): void {
+  #endClaims(link: LeaseLink, session: LeaseSession): void {
     if (session.claims === undefined) return;
     link.sendWithNext(serviceFrames.claimsEnd, { session: session.number, through: session.claims.through });
     session.claims = undefined;
   }
 
   /** Penalizes the front-end if it delays writes: it gets no lease for a while. */
-  #penalizeIfSlow(link: LeaseLink, { unacknowledged, confirmed, expiresAtMs }: Session): void {
+  #penalizeIfSlow(link: LeaseLink, { unacknowledged, confirmed, expiresAtMs }: LeaseSession): void {
     const now = this.#host.now();
     const slow = unacknowledged !== undefined && now - unacknowledged.at > penaltyLimits.slowMs;
     // Also penalize a session that expired before the front-end ever used it: it delayed writes without any benefit.
@@ -234,7 +234,7 @@ export class LeaseTable {
 
   /** Removes the lease session of this connection. The lease stays valid in the log until it expires. */
   leave(link: LeaseLink): void {
-    this.#deferred.delete(link);
+    this.#deferredRequests.delete(link);
     const held = this.#sessions.get(link);
     if (held === undefined) return;
     this.#sessions.delete(link);
@@ -258,15 +258,15 @@ export class LeaseTable {
     toClaim?: readonly ClaimableItem[],
   ): void {
     if (scope.kind !== "items" || scope.items.length > 0) this.invalidations++;
-    this.#body.reset();
-    serviceFrames.invalidation.write(this.#body, { index, position, scope });
-    const body = this.#body.peek();
+    this.#encodeBuffer.reset();
+    serviceFrames.invalidation.write(this.#encodeBuffer, { index, position, scope });
+    const body = this.#encodeBuffer.peek();
     const sent = { index, at: this.#host.now() };
     const acknowledging: number[] = [];
     for (const [link, session] of this.#sessions) {
       const { claims, expiresAtMs } = session;
       session.lastSent = index;
-      if (expiresAtMs <= sent.at) this.#expire(link);
+      if (expiresAtMs <= sent.at) this.#expireSession(link);
       else if (claims !== undefined && toClaim?.every((item) => isClaimed(claims.keys, item))) {
         link.sendWithNext(encodedCoveredInvalidation, body);
         // Acknowledgements are cumulative, so acknowledge on the holder's behalf only if it has acknowledged all
@@ -283,25 +283,25 @@ export class LeaseTable {
   }
 
   /** Sends a frame with this encoded body to every front-end whose lease may still be valid. */
-  broadcast(frame: Outgoing<Uint8Array>, body: Uint8Array): void {
+  broadcast(frame: OutgoingFrame<Uint8Array>, body: Uint8Array): void {
     const now = this.#host.now();
     for (const [link, { expiresAtMs }] of this.#sessions) {
       // The front-end may be paused. After its lease has expired it needs no further messages.
-      if (expiresAtMs <= now) this.#expire(link);
+      if (expiresAtMs <= now) this.#expireSession(link);
       else link.send(frame, body);
     }
   }
 
-  #expire(link: LeaseLink): void {
+  #expireSession(link: LeaseLink): void {
     const held = this.#sessions.get(link);
     if (held !== undefined) this.#penalizeIfSlow(link, held);
     this.leave(link);
   }
 
-  #grant(
+  #sendGrant(
     link: LeaseLink,
     request: number,
-    session: Session,
+    session: LeaseSession,
     remainingMs: number,
     { term }: LeaderTerm,
   ): void {
@@ -314,7 +314,7 @@ export class LeaseTable {
     link.send(serviceFrames.leaseGrant, grant);
   }
 
-  #recall(): void {
+  #recallLeases(): void {
     for (const [link, { number }] of this.#sessions) {
       link.send(serviceFrames.leaseRecall, { session: number });
     }

@@ -12,7 +12,7 @@ import { formatHash } from "../../lib/hash128.ts";
 import { marketNow, testClock } from "../../lib/market-clock.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import type { Connection } from "../../lib/net/connection.ts";
-import { type Acceptor, Listener } from "../../lib/net/listener.ts";
+import { type ConnectionHandler, Listener } from "../../lib/net/listener.ts";
 import { type Random, seededRandom } from "../../lib/random.ts";
 import type { LogIndex } from "../../lib/units.ts";
 import { bootstrapCommand } from "../../market/core/bootstrap.ts";
@@ -31,7 +31,7 @@ import type { RunningArchiver } from "../../storage/archive/shipping/start-archi
 import { markDamaged, StoreDamage } from "../../storage/sqlite/file/damage.ts";
 import { endRefilling, type LoadedStore, openSqliteStore } from "../../storage/sqlite/open-sqlite-store.ts";
 import type { SqliteStore } from "../../storage/sqlite/sqlite-store.ts";
-import { archivedBy, rulesKnownBy } from "../../storage/state-copy/copy-client.ts";
+import { queryArchivedSegments, queryLowestRulesVersion } from "../../storage/state-copy/copy-client.ts";
 import { CopySource } from "../../storage/state-copy/copy-source.ts";
 import { type CopiedState, copyState } from "../../storage/state-copy/copy-state.ts";
 import type { Digest } from "../../storage/store/port.ts";
@@ -45,14 +45,14 @@ import {
 } from "./events.ts";
 import { type OpenedLog, openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
-import { crashAdvice, damageAdvice, deploymentOf, isOnlyCopy, rescueAdvice } from "./rescue-advice.ts";
-import { divergedAt, isPublishedByAll } from "./state-comparison.ts";
+import { crashAdvice, damageAdvice, describeDeployment, isOnlyCopy, rescueAdvice } from "./rescue-advice.ts";
+import { findDivergencePosition, isPublishedByAll } from "./state-comparison.ts";
 import { replicaSamples, replicaStatus } from "./status.ts";
 
 const divergenceCheckMs = 5_000;
 
 /** How long a failing replica waits for its store to flush. The disk may be full. */
-const lastFlushMs = 10_000;
+const finalFlushTimeoutMs = 10_000;
 
 /**
  * Bounds for the number of pages (of `bytes` each) after which SQLite checkpoints its write-ahead log. Within them, the
@@ -65,7 +65,7 @@ const checkpointPages = { min: 32, max: 512, bytes: 4_096 } as const;
  * Imports the advice for a lost database on demand, because that module reads real files, which the simulator lacks.
  * Only a replica without peers that has lost its database needs it.
  */
-const loadLostDatabase = () => import("../../storage/backup/lost-database.ts");
+const importLostDatabaseModule = () => import("../../storage/backup/lost-database.ts");
 
 interface ReplicaStorage extends LoadedStore {
   readonly openedLog: OpenedLog;
@@ -88,7 +88,7 @@ interface ReplicaContext extends ReplicaStorage {
   members: readonly ServiceAddress[];
 }
 
-const peersOf = ({ members, config }: ReplicaContext): readonly ServiceAddress[] =>
+const peerAddresses = ({ members, config }: ReplicaContext): readonly ServiceAddress[] =>
   members.filter(({ id }) => id !== config.id);
 
 /** Starts an order replica. Resolves once it listens and takes part in replication. */
@@ -103,7 +103,12 @@ export async function startOrderReplica(config: OrderConfig, host: ProcessHost):
   let appliedIndex = (): LogIndex => stored.index;
   const archiver = await startArchiving(context, () => appliedIndex());
   const repeatedCrash = Promise.withResolvers<Crash>();
-  const replica = createReplica(context, await bootstrapCommandsOf(config), archiver, repeatedCrash.resolve);
+  const replica = createReplica(
+    context,
+    await loadBootstrapCommands(config),
+    archiver,
+    repeatedCrash.resolve,
+  );
   appliedIndex = () => replica.appliedIndex;
 
   const copySource = new CopySource({
@@ -155,7 +160,7 @@ async function openStorage(config: OrderConfig, host: ProcessHost, random: Rando
   /** Flushes the store before exiting, because it may hold the only remaining copy of the newest orders. */
   const flushThen = (exit: () => void): void => {
     const flushed = store.flush().catch(() => undefined);
-    void Promise.race([flushed, sleep(lastFlushMs)]).then(exit);
+    void Promise.race([flushed, sleep(finalFlushTimeoutMs)]).then(exit);
   };
   const openedLog = await openLog({
     config,
@@ -211,7 +216,8 @@ async function openStore(
     identity: { cluster: config.cluster, replica: config.id },
     create: false,
     ...(isOnlyCopy(config) && {
-      canRefill: async () => (await (await loadLostDatabase()).compactedThrough(directory)) === 0,
+      canRefill: async () =>
+        (await (await importLostDatabaseModule()).readLastCompactedIndex(directory)) === 0,
     }),
     onFatal: (error) => {
       // A standalone market has no supervisor, so tell the operator what to do. Otherwise the supervisor restarts the
@@ -223,8 +229,11 @@ async function openStore(
     checkpointPages: Math.min(max, Math.max(min, Math.floor(config.segmentBytes / bytes))),
   }).catch(async (error: unknown) => {
     if (!(error instanceof StoreDamage)) throw error;
-    const { lossAdvice } = await loadLostDatabase();
-    const advice = lossAdvice([{ directory, cause: error.message, isDamaged: true }], deploymentOf(config));
+    const { lossAdvice } = await importLostDatabaseModule();
+    const advice = lossAdvice(
+      [{ directory, cause: error.message, isDamaged: true }],
+      describeDeployment(config),
+    );
     throw new OperatingFailure("wrong-data", advice, { cause: error });
   });
   if (setAside !== undefined) {
@@ -260,7 +269,7 @@ async function startArchiving(
   return startArchiver(config.archive, config.cluster, {
     name: config.name,
     writtenByLeader: () =>
-      archivedBy(
+      queryArchivedSegments(
         context.members.find(({ id }) => id === log.leadership.leader),
         copierHello,
       ),
@@ -294,7 +303,7 @@ function createReplica(
     applied: stored.index,
     copying: stored.copying,
     copyState: (atLeast, signal) => copyStateFromPeer(context, atLeast, signal),
-    rulesKnownByPeers: () => rulesKnownBy(peersOf(context), context.copierHello),
+    rulesKnownByPeers: () => queryLowestRulesVersion(peerAddresses(context), context.copierHello),
     bootstrapCommands,
     entryWork: config.entryWork,
     wallClock: marketNow,
@@ -329,13 +338,13 @@ async function copyStateFromPeer(
   const { config, host, store, stored, openedLog, random } = context;
   const { directory } = config;
   if (isOnlyCopy({ ...config, orders: context.members })) {
-    const { lossAdvice, shortDatabase } = await loadLostDatabase();
-    host.fail?.(lossAdvice([shortDatabase(directory, stored.index)], deploymentOf(config)));
+    const { lossAdvice, outdatedDatabaseLoss: shortDatabase } = await importLostDatabaseModule();
+    host.fail?.(lossAdvice([shortDatabase(directory, stored.index)], describeDeployment(config)));
   }
   try {
     const copied = await copyState({
       // Look up the peers for each attempt, because a host may restart with another address during the copy.
-      peers: () => peersOf(context),
+      peers: () => peerAddresses(context),
       hello: context.copierHello,
       store,
       atLeast,
@@ -367,7 +376,7 @@ function openListeners(
     orders.find((order) => order.id === config.id),
     "this replica's own address",
   );
-  const accept = (connection: Connection): Acceptor =>
+  const accept = (connection: Connection): ConnectionHandler =>
     createAcceptor(connection, {
       cluster,
       replica,
@@ -389,7 +398,7 @@ async function failBeforeCrash(
   stop: () => Promise<void>,
 ): Promise<void> {
   host.reached?.(market.position);
-  await Promise.race([stop(), sleep(lastFlushMs)]);
+  await Promise.race([stop(), sleep(finalFlushTimeoutMs)]);
   host.fail?.(crashAdvice(error, config, market, host.highestPosition ?? 0), entry);
 }
 
@@ -421,7 +430,7 @@ function supervisorHandlers(
 /**
  * Returns the source of the commands that create the market. This replica appends them if it becomes the first leader.
  */
-async function bootstrapCommandsOf({
+async function loadBootstrapCommands({
   founding,
   market,
   foundingItems,
@@ -456,7 +465,7 @@ function watchDivergence(
     // Ignore a failure: if the supervisor does not respond, this process is about to end anyway.
     const cluster = await host.cluster().catch(() => undefined);
     if (cluster !== undefined && isPublishedByAll(published, cluster)) confirmed = published;
-    const position = cluster === undefined ? undefined : divergedAt(name, cluster);
+    const position = cluster === undefined ? undefined : findDivergencePosition(name, cluster);
     if (position === undefined) return;
     const message = `the state at position ${position} differs from that of the majority`;
     markDamaged(directory, new StoreDamage(message));

@@ -6,28 +6,28 @@ import { DecodeError } from "../../lib/bytes.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import type { Random } from "../../lib/random.ts";
 import { replicaId } from "../../lib/units.ts";
-import type { ChangeRefusal, MemberChange, OrderConfig, ProcessHost } from "../../protocol/process.ts";
+import type { MemberChange, MemberChangeRefusal, OrderConfig, ProcessHost } from "../../protocol/process.ts";
 import { EmbeddedLog } from "../../replication/embedded/embedded-log.ts";
 import type { ReplicaAddress } from "../../replication/embedded/peers.ts";
 import { EngineLog } from "../../replication/external/engine-log.ts";
 import type { OperatedLog } from "../../replication/log/operated-log.ts";
 import type { LoadedState } from "../../storage/store/port.ts";
-import type { Accept } from "./acceptor.ts";
+import type { AcceptConnection } from "./acceptor.ts";
 import { fromEmbeddedLogEvent, fromEngineLogEvent } from "./events.ts";
 import { logDirectory } from "./format-replica.ts";
 
 export interface OpenedLog {
   readonly log: OperatedLog;
   /** Takes over an incoming Raft connection from another replica. */
-  readonly acceptPeer: Accept;
+  readonly acceptPeer: AcceptConnection;
   setReplicas(orders: readonly ServiceAddress[]): void;
   /** Begins a membership change. Returns the reason if it cannot begin, and otherwise `undefined`. */
-  changeMembers(change: MemberChange): ChangeRefusal | undefined;
+  changeMembers(change: MemberChange): MemberChangeRefusal | undefined;
   /** Postpones leadership transfers for `forMs`, so that this replica keeps leading. See `RunningProcess.leadOn`. */
   leadOn(forMs: number): boolean;
   /**
    * Checks that the external engine still has the last entry of a state copied from a peer. Await this before using
-   * that state; see `EngineLog.confirm`.
+   * that state; see `EngineLog.confirmEntryExists`.
    */
   confirmCopied?(last: Pick<LoadedState, "index" | "term">): Promise<void>;
   /** Tells the log whether the store's disk has free space. */
@@ -47,20 +47,20 @@ export interface OpenLogOptions {
 
 export function openLog(options: OpenLogOptions): Promise<OpenedLog> {
   const { engine } = options.config;
-  return engine === undefined ? openEmbedded(options) : openOnEngine(options, engine);
+  return engine === undefined ? openEmbeddedLog(options) : openEngineLog(options, engine);
 }
 
-function memberAt({ id, host, port }: ServiceAddress): ReplicaAddress {
+function toReplicaAddress({ id, host, port }: ServiceAddress): ReplicaAddress {
   return { id: replicaId(id), host, port };
 }
 
-async function openEmbedded({ config, stored, random, host, onRoom }: OpenLogOptions): Promise<OpenedLog> {
+async function openEmbeddedLog({ config, stored, random, host, onRoom }: OpenLogOptions): Promise<OpenedLog> {
   const { cluster, name, directory, orders } = config;
   const log = await EmbeddedLog.open({
     cluster,
     name,
     id: replicaId(config.id),
-    members: orders.map(memberAt),
+    members: orders.map(toReplicaAddress),
     directory: logDirectory(directory),
     applied: { index: stored.index, term: stored.term },
     stateMachineReady: !stored.copying,
@@ -77,11 +77,11 @@ async function openEmbedded({ config, stored, random, host, onRoom }: OpenLogOpt
   return {
     log,
     acceptPeer: (hello, connection) => log.accept(hello, connection),
-    setReplicas: (replicas) => log.setAddresses(replicas.map(memberAt)),
+    setReplicas: (replicas) => log.setAddresses(replicas.map(toReplicaAddress)),
     changeMembers: (change) =>
       log.changeMembers(
         change.kind === "add"
-          ? { kind: "add", ...memberAt(change.replica) }
+          ? { kind: "add", ...toReplicaAddress(change.replica) }
           : { kind: "remove", id: replicaId(change.id) },
       ),
     leadOn: (forMs) => log.postponeTransfer(forMs),
@@ -89,7 +89,7 @@ async function openEmbedded({ config, stored, random, host, onRoom }: OpenLogOpt
   };
 }
 
-async function openOnEngine(
+async function openEngineLog(
   { config, stored, random, host, onWentBack }: OpenLogOptions,
   url: string,
 ): Promise<OpenedLog> {
@@ -122,7 +122,7 @@ async function openOnEngine(
     // An external engine needs no membership change: a replica is a member as soon as the others know its address.
     changeMembers: () => (log.leadership.leading ? undefined : "not-leading"),
     leadOn: () => log.leadership.leading,
-    confirmCopied: (last) => log.confirm(last),
+    confirmCopied: (last) => log.confirmEntryExists(last),
     setStoreHasRoom: (room) => log.setReaderHasRoom(room),
   };
 }

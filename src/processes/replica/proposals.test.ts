@@ -8,8 +8,8 @@ import { workPerTurn } from "../../market/values/work.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 import { Proposals } from "./proposals.ts";
 
-const command: Command = { kind: "open-session" };
-const bytes = encodeCommand(command);
+const openSessionCommand: Command = { kind: "open-session" };
+const encodedCommand = encodeCommand(openSessionCommand);
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /**
@@ -32,7 +32,8 @@ function createProposals(options: { refuses?: OperatingFailure; parts?: number }
     fail: (correlationId: number, code: string) => failed.push(`${correlationId} ${code}`),
   } as unknown as FrontendLink;
   const add = (...correlationIds: number[]): void => {
-    for (const correlationId of correlationIds) proposals.add(command, bytes, { link, correlationId });
+    for (const correlationId of correlationIds)
+      proposals.add(openSessionCommand, encodedCommand, { link, correlationId });
   };
   return { proposals, appended, failed, state, add };
 }
@@ -67,7 +68,7 @@ test("a command that the leader proposes with a tick overtakes clients' commands
   await nextTurn();
   assert.deepEqual(
     appended.flatMap(({ payload }) => decodeBatch(payload).commands),
-    [tick, offers(2), tick, command],
+    [tick, offers(2), tick, openSessionCommand],
   );
 });
 

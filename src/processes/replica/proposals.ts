@@ -13,7 +13,7 @@ import type { Market } from "../../market/state/market.ts";
 import { workPerPart, workPerTurn } from "../../market/values/work.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 
-const limits = {
+const proposalLimits = {
   /**
    * The maximum number of entries that are appended but not yet committed. A higher limit makes entries smaller, and so
    * each order more expensive. With a limit of 1, the disk idles while the next entry is formed. In a benchmark with 64
@@ -93,9 +93,9 @@ export class Proposals {
   #waitingBytes = 0;
   /** The total work (estimated cost to apply) of the queued commands that came from front-ends. */
   #waitingWork = 0;
-  readonly #inFlight = new Map<number, ProposedEntry>();
+  readonly #entriesInFlight = new Map<number, ProposedEntry>();
   #lastToken = 0;
-  #scheduled = false;
+  #isProposalScheduled = false;
 
   constructor(host: ProposalsHost) {
     this.#host = host;
@@ -108,16 +108,21 @@ export class Proposals {
 
   /** Queues a command for the log. `bytes` is its encoding. The submitter always gets a reply or a failure. */
   add(command: Command, bytes: Uint8Array, submitter: Submitter | undefined): void {
-    const isBusy = submitter !== undefined && this.#waitingWork >= limits.waitingWork;
+    const isBusy = submitter !== undefined && this.#waitingWork >= proposalLimits.waitingWork;
     if (
       isBusy ||
-      this.#waiting.length >= limits.waitingCommands ||
-      this.#waitingBytes >= limits.waitingBytes
+      this.#waiting.length >= proposalLimits.waitingCommands ||
+      this.#waitingBytes >= proposalLimits.waitingBytes
     ) {
       submitter?.link.fail(submitter.correlationId, "unavailable");
       return;
     }
-    const proposal = { command, bytes, submitter, work: submitter === undefined ? 0 : this.#workOf(command) };
+    const proposal = {
+      command,
+      bytes,
+      submitter,
+      work: submitter === undefined ? 0 : this.#estimateWork(command),
+    };
     this.#waitingWork += proposal.work;
     // Ticks go to the front of the queue. A hold that was applied just before a delayed tick would lose a second of its
     // lifetime.
@@ -125,7 +130,7 @@ export class Proposals {
     else if (submitter === undefined && schema.kindOf(command).propose) this.#addBehindTick(proposal);
     else this.#waiting.push(proposal);
     this.#waitingBytes += bytes.length;
-    this.#schedule();
+    this.#scheduleProposal();
   }
 
   /**
@@ -143,10 +148,10 @@ export class Proposals {
    * already dropped it.
    */
   take(token: number): ProposedEntry | undefined {
-    const proposed = this.#inFlight.get(token);
-    this.#inFlight.delete(token);
+    const proposed = this.#entriesInFlight.get(token);
+    this.#entriesInFlight.delete(token);
     if (proposed !== undefined) this.durations.add(performance.now() - proposed.appendedMs);
-    if (this.#waiting.length > 0) this.#schedule();
+    if (this.#waiting.length > 0) this.#scheduleProposal();
     return proposed;
   }
 
@@ -155,31 +160,31 @@ export class Proposals {
    * certainly had no effect, with `not-leader`.
    */
   abandon(): void {
-    for (const { submitters } of this.#inFlight.values()) {
+    for (const { submitters } of this.#entriesInFlight.values()) {
       for (const submitter of submitters) submitter?.link.fail(submitter.correlationId, "outcome-unknown");
     }
-    this.#inFlight.clear();
+    this.#entriesInFlight.clear();
     this.#refuseWaiting("not-leader");
   }
 
   /** Defers proposing to a microtask, so that all commands of one frame go into one entry. */
-  #schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
+  #scheduleProposal(): void {
+    if (this.#isProposalScheduled) return;
+    this.#isProposalScheduled = true;
     queueMicrotask(() => {
-      this.#scheduled = false;
+      this.#isProposalScheduled = false;
       this.#propose();
     });
   }
 
   #propose(): void {
-    while (this.#waiting.length > 0 && this.#inFlight.size < limits.entriesInFlight) {
+    while (this.#waiting.length > 0 && this.#entriesInFlight.size < proposalLimits.entriesInFlight) {
       const fence = this.#host.fence();
       if (fence === undefined) {
         this.#refuseWaiting("not-leader");
         return;
       }
-      const entry = this.#nextEntry();
+      const entry = this.#takeNextEntry();
       const at = this.#host.wallClock();
       const token = ++this.#lastToken;
       const payload = encodeBatch(
@@ -188,32 +193,32 @@ export class Proposals {
       );
       const commands = entry.map((proposal) => proposal.command);
       const submitters = entry.map((proposal) => proposal.submitter);
-      this.#inFlight.set(token, { at, appendedMs: performance.now(), commands, submitters });
+      this.#entriesInFlight.set(token, { at, appendedMs: performance.now(), commands, submitters });
       try {
         this.#host.append(payload, commands, fence, token);
       } catch (error) {
         if (!(error instanceof OperatingFailure)) throw error;
-        this.#inFlight.delete(token);
+        this.#entriesInFlight.delete(token);
         for (const { submitter } of entry) submitter?.link.fail(submitter.correlationId, error.code);
       }
     }
   }
 
-  #workOf(command: Command): number {
+  #estimateWork(command: Command): number {
     return commandWork(command, this.#host.market) + workPerPart * (this.#host.partsOfOrder?.(command) ?? 0);
   }
 
-  #nextEntry(): readonly Proposal[] {
+  #takeNextEntry(): readonly Proposal[] {
     const waiting = this.#waiting;
-    const { entryWork = limits.workPerEntry } = this.#host;
+    const { entryWork = proposalLimits.workPerEntry } = this.#host;
     let count = 0;
     let bytes = 0;
     let work = 0;
     for (; count < waiting.length; count++) {
       const proposal = waiting[count] as Proposal;
       const { length } = proposal.bytes;
-      work += this.#workOf(proposal.command);
-      if (count > 0 && (work > entryWork || bytes + length > limits.bytesPerEntry)) break;
+      work += this.#estimateWork(proposal.command);
+      if (count > 0 && (work > entryWork || bytes + length > proposalLimits.bytesPerEntry)) break;
       bytes += length;
       this.#waitingWork -= proposal.work;
     }

@@ -9,7 +9,7 @@ import type { Command } from "../../app/schema.ts";
 import { apply, emptyMarket, latestRules } from "../../app/schema.ts";
 import { holdRow, holdsTable } from "../../features/holds/tables.ts";
 import { ByteReader } from "../../lib/bytes.ts";
-import { listSlices } from "../../lib/pacing.ts";
+import { listQueryTimeSlices } from "../../lib/pacing.ts";
 import { itemId, logIndex, orderNumber, position, sessionId, term } from "../../lib/units.ts";
 import { indexOf } from "../../market/state/market.ts";
 import { noStoredRows } from "../../market/state/stored-rows.ts";
@@ -24,10 +24,10 @@ import type { OrdersPage } from "../../storage/store/port.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 import { type ReplicaReadHost, runQuery } from "./replica-reads.ts";
 
-const lists = new ListQueue(listSlices.replica);
+const listQueue = new ListQueue(listQueryTimeSlices.replica);
 const pageBytesMax = 256 * 1024;
-const orders = 60;
-const items = 3_000;
+const orderCount = 60;
+const itemCount = 3_000;
 
 /** The longest possible name, with four bytes per character. */
 function largeName(n: number): string {
@@ -52,10 +52,10 @@ function largeMarket(): ReplicaReadHost {
       resource: "fish",
       currency: "USD",
       sides: ["buy"],
-      items: Array.from({ length: items }, (_, n) => ({
+      items: Array.from({ length: itemCount }, (_, n) => ({
         name: largeName(n),
         priceMinor: 1,
-        quantity: orders,
+        quantity: orderCount,
       })),
     },
   });
@@ -65,17 +65,17 @@ function largeMarket(): ReplicaReadHost {
     item: { kind: "id", id: itemId(n + 1) } as const,
     quantity: 1,
   }));
-  for (let sequence = 1; sequence <= orders; sequence++) {
+  for (let sequence = 1; sequence <= orderCount; sequence++) {
     const id = { kind: "session", session, sequence } as const;
     run({ kind: "place", id, side: "buy", shape: "lines", lines });
   }
   const applied = new AppliedProgress(logIndex(index), market.position);
-  return { market, store, applied, readPoint: () => Promise.resolve(), lists };
+  return { market, store, applied, readPoint: () => Promise.resolve(), lists: listQueue };
 }
 
 type Page = Extract<ReadReply, { kind: "rows" }>;
 
-function askAt(host: ReplicaReadHost, freshness: Freshness, query: Query): Promise<ReadReply> {
+function readWithFreshness(host: ReplicaReadHost, freshness: Freshness, query: Query): Promise<ReadReply> {
   const { promise, resolve } = Promise.withResolvers<ReadReply>();
   answerReads(host, runQuery, { reply: resolve, isDisconnected: false, isBacklogged: false }, [
     { correlationId: 1, freshness, query },
@@ -83,13 +83,13 @@ function askAt(host: ReplicaReadHost, freshness: Freshness, query: Query): Promi
   return promise;
 }
 
-async function ask(host: ReplicaReadHost, query: Query): Promise<Page> {
-  const answered = await askAt(host, { kind: "stale" }, query);
+async function readStalePage(host: ReplicaReadHost, query: Query): Promise<Page> {
+  const answered = await readWithFreshness(host, { kind: "stale" }, query);
   assert.ok(answered.kind === "rows");
   return answered;
 }
 
-function rowsOf<Row>({ rows }: Page, read: (reader: ByteReader) => Row): Row[] {
+function decodeRows<Row>({ rows }: Page, read: (reader: ByteReader) => Row): Row[] {
   const reader = new ByteReader(rows);
   const found = Array.from({ length: reader.varint() }, () => read(reader));
   reader.end();
@@ -103,8 +103,8 @@ test("a page of large orders is cut at the byte limit, and the following pages r
   for (let more = true; more; pages++) {
     const before = numbers.at(-1);
     const query = { kind: "orders", limit: 1_001, ...(before !== undefined && { before }) } as const;
-    const page = await ask(host, query);
-    const found = rowsOf(page, orderStateRow.read);
+    const page = await readStalePage(host, query);
+    const found = decodeRows(page, orderStateRow.read);
     const largest = page.rows.length / found.length;
     assert.ok(page.rows.length < pageBytesMax + largest * 2, `${page.rows.length} bytes`);
     numbers.push(...found.map(({ order }) => order.number));
@@ -112,20 +112,20 @@ test("a page of large orders is cut at the byte limit, and the following pages r
   }
   assert.deepEqual(
     numbers,
-    Array.from({ length: orders }, (_, n) => orders - 1 - n),
+    Array.from({ length: orderCount }, (_, n) => orderCount - 1 - n),
   );
   assert.ok(pages > 2, `${pages} pages`);
 });
 
 test("a page of items is cut at the byte limit and marked as incomplete, while a smaller page is complete", async () => {
   const host = largeMarket();
-  const large = await ask(host, { kind: "items", after: 0, limit: items });
-  const found = rowsOf(large, itemsTable.row.read);
-  assert.ok(large.more && found.length > 1_000 && found.length < items, `${found.length} items`);
-  const rest = await ask(host, { kind: "items", after: found.length, limit: items });
-  assert.equal(rowsOf(rest, itemsTable.row.read)[0]?.id, found.length + 1);
-  const small = await ask(host, { kind: "items", after: 0, limit: 1_000 });
-  assert.deepEqual([small.more, rowsOf(small, itemsTable.row.read).length], [false, 1_000]);
+  const large = await readStalePage(host, { kind: "items", after: 0, limit: itemCount });
+  const found = decodeRows(large, itemsTable.row.read);
+  assert.ok(large.more && found.length > 1_000 && found.length < itemCount, `${found.length} items`);
+  const rest = await readStalePage(host, { kind: "items", after: found.length, limit: itemCount });
+  assert.equal(decodeRows(rest, itemsTable.row.read)[0]?.id, found.length + 1);
+  const small = await readStalePage(host, { kind: "items", after: 0, limit: 1_000 });
+  assert.deepEqual([small.more, decodeRows(small, itemsTable.row.read).length], [false, 1_000]);
 });
 
 test("a replica hides orders that are in its store but not yet in its applied state, as happens during a state copy", async () => {
@@ -133,21 +133,24 @@ test("a replica hides orders that are in its store but not yet in its applied st
   const known = 5;
   const behind = { ...host, market: { ...host.market, nextOrder: orderNumber(known) } };
   const numbersOf = (page: Page): number[] =>
-    rowsOf(page, orderStateRow.read).map(({ order }) => order.number);
-  assert.deepEqual(numbersOf(await ask(behind, { kind: "order", number: known - 1 })), [known - 1]);
-  assert.deepEqual(numbersOf(await ask(behind, { kind: "order", number: known })), []);
+    decodeRows(page, orderStateRow.read).map(({ order }) => order.number);
+  assert.deepEqual(numbersOf(await readStalePage(behind, { kind: "order", number: known - 1 })), [known - 1]);
+  assert.deepEqual(numbersOf(await readStalePage(behind, { kind: "order", number: known })), []);
   const all = [4, 3, 2, 1, 0];
   const lists: readonly (readonly [Omit<Extract<Query, { kind: "orders" }>, "kind" | "limit">, number[]])[] =
     [
       [{}, all],
-      [{ before: orders }, all],
+      [{ before: orderCount }, all],
       [{ before: known - 1 }, all.slice(1)],
       [{ after: 1 }, all.slice(0, 3)],
       [{ after: known }, []],
       [{ item: largeName(1) }, all],
     ];
   for (const [filter, numbers] of lists) {
-    assert.deepEqual(numbersOf(await ask(behind, { kind: "orders", ...filter, limit: 8 })), numbers);
+    assert.deepEqual(
+      numbersOf(await readStalePage(behind, { kind: "orders", ...filter, limit: 8 })),
+      numbers,
+    );
   }
 });
 
@@ -155,25 +158,34 @@ test("a hold past its deadline is shown as expired, even before a command has en
   const host = largeMarket();
   const { market } = host;
   const run = (...commands: Command[]): unknown => apply(market, { at: 0, commands }, noStoredRows);
-  const id = { kind: "session", session: sessionId(2), sequence: orders + 1 } as const;
+  const id = { kind: "session", session: sessionId(2), sequence: orderCount + 1 } as const;
   const lines = [{ item: { kind: "id", id: itemId(2_000) }, quantity: 1 }] as const;
   const hold = [1, 2, 3, 4] as const;
   const limits = { ticks: 1, ticksMax: 1, unitsMax: 1 };
   run({ kind: "hold", id, shape: "single", lines, hold, ...limits }, { kind: "tick" });
   const howEnded = async (): Promise<readonly unknown[]> =>
-    rowsOf(await ask(host, { kind: "hold", hold }), holdRow.read).map(({ end }) => end?.how);
+    decodeRows(await readStalePage(host, { kind: "hold", hold }), holdRow.read).map(({ end }) => end?.how);
   assert.deepEqual(await howEnded(), [undefined]);
   market.rules = { ...market.rules, ...{ expiredLinesPerCommand: 0 } };
   run({ kind: "tick" });
   assert.equal(indexOf(market, holdsTable).active.byId.size, 1);
   assert.deepEqual(await howEnded(), ["expired"]);
-  assert.deepEqual(rowsOf(await ask(host, { kind: "hold", hold: [9, 9, 9, 9] }), holdRow.read), []);
+  assert.deepEqual(
+    decodeRows(await readStalePage(host, { kind: "hold", hold: [9, 9, 9, 9] }), holdRow.read),
+    [],
+  );
 });
 
 test("a replica that has no market yet refuses every read as unavailable", async () => {
   const applied = new AppliedProgress(logIndex(0), position(0));
   const market = emptyMarket();
-  const host = { market, store: openMemoryStore(), applied, readPoint: () => Promise.resolve(), lists };
+  const host = {
+    market,
+    store: openMemoryStore(),
+    applied,
+    readPoint: () => Promise.resolve(),
+    lists: listQueue,
+  };
   const queries: readonly Query[] = [
     { kind: "item", item: "FishCo" },
     { kind: "items", after: 0, limit: 1 },
@@ -186,7 +198,7 @@ test("a replica that has no market yet refuses every read as unavailable", async
   for (const freshness of [{ kind: "stale" }, { kind: "latest" }, least] as const) {
     for (const query of queries) {
       const refused = { kind: "failed", correlationId: 1, code: "unavailable" };
-      assert.deepEqual(await askAt(host, freshness, query), refused);
+      assert.deepEqual(await readWithFreshness(host, freshness, query), refused);
     }
   }
 });
@@ -201,9 +213,9 @@ test("an order search that times out without a match returns where to continue, 
   };
   const busy: ReplicaReadHost = { ...host, store: { ...host.store, orders } };
   const query = { kind: "orders", customer: "guest", limit: 1 } as const;
-  const answered = await ask(busy, { ...query, withinMs: 70 });
-  assert.deepEqual([answered.more, answered.next, rowsOf(answered, orderStateRow.read)], [true, 17, []]);
+  const answered = await readStalePage(busy, { ...query, withinMs: 70 });
+  assert.deepEqual([answered.more, answered.next, decodeRows(answered, orderStateRow.read)], [true, 17, []]);
   assert.ok((deadlines[0] ?? 0) <= 70, "nobody waits for longer");
   const refused = { kind: "failed", correlationId: 1, code: "unavailable" };
-  assert.deepEqual(await askAt(busy, { kind: "stale" }, query), refused);
+  assert.deepEqual(await readWithFreshness(busy, { kind: "stale" }, query), refused);
 });

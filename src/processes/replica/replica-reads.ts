@@ -44,7 +44,7 @@ export interface ReplicaReadHost {
 }
 
 /** Returns the order as it was at `position`. The order must have existed by then. */
-function asOf(position: Position, state: OrderState): OrderState {
+function orderAsOf(position: Position, state: OrderState): OrderState {
   return { order: state.order, ...changesAsOf(state, position) };
 }
 
@@ -61,7 +61,7 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
       return store
         .order(orderNumber(query.number))
         .then((state) =>
-          state === undefined ? emptyPage : encodeRow(asOf(position, state), orderStateRow.write),
+          state === undefined ? emptyPage : encodeRow(orderAsOf(position, state), orderStateRow.write),
         );
     case "orders": {
       const filter = orderFilter(market, query);
@@ -72,7 +72,7 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
     }
     case "changes": {
       const { after, customer, key, order, limit, withinMs } = query;
-      const item = query.item === undefined ? undefined : findNamed(market, query.item);
+      const item = query.item === undefined ? undefined : findItemByName(market, query.item);
       // A reply without `next` tells the front-end that the item or order does not exist.
       if (query.item !== undefined && item === undefined) return emptyPage;
       if (order !== undefined && !hasOrder(market, order)) return emptyPage;
@@ -131,5 +131,5 @@ function encodeOrders({ numbers, rows, next }: OrdersPage, supportsNext: boolean
   return { rows: page.finish(), more, ...(more && supportsNext && { next }) };
 }
 
-const findNamed = (market: Market, name: string): Item | undefined =>
+const findItemByName = (market: Market, name: string): Item | undefined =>
   lookUpByCleanName(market, { kind: "name", name });

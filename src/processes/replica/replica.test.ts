@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setTimeout, setImmediate as turn } from "node:timers/promises";
-import { goods, inSession, named, order, underKey } from "../../app/fixture.test-support.ts";
+import { goods, idempotencyKeyId, inSession, named, order } from "../../app/fixture.test-support.ts";
 import type { Command, Reply } from "../../app/schema.ts";
 import { decodeReply, emptyMarket, encodeBatch, encodeCommand, latestRules } from "../../app/schema.ts";
 import { EncodedOrders } from "../../features/orders/encoded-orders.ts";
@@ -35,13 +35,13 @@ interface StartOptions {
   readonly shipper?: ReplicaOptions["shipper"];
 }
 
-const session: Command = { kind: "open-session" };
+const openSessionCommand: Command = { kind: "open-session" };
 
 /**
  * Creates a group of replicas that share one in-memory log; the test starts each with `start`. `performance.now` is
  * frozen until the test calls `pass`, so that no lease expires because the machine is busy.
  */
-function groupOf(t: TestContext, definition: MarketDefinition = goods) {
+function createReplicaGroup(t: TestContext, definition: MarketDefinition = goods) {
   let clockMs = performance.now();
   const { mock: clock } = t.mock.method(performance, "now", () => clockMs);
   const pass = (ms: number): void => {
@@ -73,10 +73,10 @@ function groupOf(t: TestContext, definition: MarketDefinition = goods) {
   return { logs, start, pass, clock };
 }
 
-type Member = ReturnType<ReturnType<typeof groupOf>["start"]>;
+type Member = ReturnType<ReturnType<typeof createReplicaGroup>["start"]>;
 
 /** Connects a fake front-end to the replica, and returns helpers that submit commands and wait for frames. */
-function frontendOf({ replica, failed }: Member) {
+function connectFrontend({ replica, failed }: Member) {
   const connection = new FakeConnection();
   const link = new FrontendLink("frontend-1", connection.asConnection());
   replica.join(link);
@@ -109,32 +109,32 @@ function frontendOf({ replica, failed }: Member) {
   };
 }
 
-const lamp = (word: number): Command => order(underKey(word), "buy", named("lamp", 1));
+const buyLampCommand = (word: number): Command => order(idempotencyKeyId(word), "buy", named("lamp", 1));
 
 test("a leader bootstraps the market and then accepts commands", async (t) => {
-  const { logs, start } = groupOf(t);
+  const { logs, start } = createReplicaGroup(t);
   const member = start(replicaId(1));
-  const frontend = frontendOf(member);
-  assert.equal(await frontend.submit(session), "not-leader");
+  const frontend = connectFrontend(member);
+  assert.equal(await frontend.submit(openSessionCommand), "not-leader");
   logs.elect(member.id);
   await frontend.leading();
-  const reply = await frontend.submit(session);
+  const reply = await frontend.submit(openSessionCommand);
   assert.deepEqual(reply, { kind: "session-opened", position: 2, session: 2 });
 });
 
 test("renewing a front-end's assignment to a webhook leaves a market idle, while an order or a delivery result ends the idle state", async (t) => {
   // Remove the restock rule, because a restock would keep the market from being idle.
   const { restock: _restock, ...definition } = goods;
-  const { logs, start } = groupOf(t, definition);
+  const { logs, start } = createReplicaGroup(t, definition);
   let isUrgent = false;
   const add = (_: LogIndex, hasCommands: boolean): void => {
     isUrgent ||= hasCommands;
   };
   const member = start(replicaId(1), { shipper: { add, compactable: (index) => index } });
   logs.elect(member.id);
-  const { leading, submit, connection } = frontendOf(member);
+  const { leading, submit, connection } = connectFrontend(member);
   await leading();
-  const added = await submit({ kind: "add-webhook", id: underKey(1), url: "https://shop.example/" });
+  const added = await submit({ kind: "add-webhook", id: idempotencyKeyId(1), url: "https://shop.example/" });
   assert.ok(typeof added !== "string");
   const renewal = {
     webhook: added.position,
@@ -149,7 +149,7 @@ test("renewing a front-end's assignment to a webhook leaves a market idle, while
     reports: [{ ...renewal, ...news }],
   });
   const isIdle = (): boolean => connection.sent(serviceFrames.leadership).at(-1)?.isIdle === true;
-  for (const change of [lamp(2), report({ accepted: true }), report({ error: "status 500" })]) {
+  for (const change of [buyLampCommand(2), report({ accepted: true }), report({ error: "status 500" })]) {
     for (let i = 0; i < 3; i++) await member.replica.skipTicks(1);
     isUrgent = false;
     await submit(report());
@@ -160,14 +160,14 @@ test("renewing a front-end's assignment to a webhook leaves a market idle, while
 });
 
 test("a leader applies an order only after lease holders acknowledge its invalidation, and then pushes the changed rows", async (t) => {
-  const { logs, start } = groupOf(t);
+  const { logs, start } = createReplicaGroup(t);
   const member = start(replicaId(1));
   logs.elect(member.id);
-  const frontend = frontendOf(member);
+  const frontend = connectFrontend(member);
   await frontend.leading();
   const grant = await frontend.lease();
   assert.deepEqual([grant.session, grant.term, grant.start], [1, 1, 1]);
-  const replied = frontend.submit(lamp(7));
+  const replied = frontend.submit(buyLampCommand(7));
   const { index, scope } = await frontend.invalidated(2);
   assert.deepEqual(scope, { kind: "items", items: [1] });
   assert.equal(member.replica.market.position, 1);
@@ -180,24 +180,24 @@ test("a leader applies an order only after lease holders acknowledge its invalid
 });
 
 test("a new leader accepts commands only after applying its predecessor's entries, and continues from their position", async (t) => {
-  const { logs, start, pass } = groupOf(t);
+  const { logs, start, pass } = createReplicaGroup(t);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];
   logs.elect(one.id);
-  const former = frontendOf(one);
+  const former = connectFrontend(one);
   await former.leading();
   await former.lease();
   // The lease holder never acknowledges the invalidation, so this entry stays uncommitted.
-  const unknown = former.submit(lamp(1));
+  const unknown = former.submit(buyLampCommand(1));
   await former.invalidated(2);
   logs.elect(two.id);
   pass(10_000);
   assert.equal(await unknown, "outcome-unknown");
-  const frontend = frontendOf(two);
-  assert.equal(await frontend.submit(session), "not-leader");
+  const frontend = connectFrontend(two);
+  assert.equal(await frontend.submit(openSessionCommand), "not-leader");
   await frontend.leading();
   assert.equal(two.replica.market.position, 2);
   assert.equal((await frontend.lease()).start, 2);
-  const replied = frontend.submit(lamp(2));
+  const replied = frontend.submit(buyLampCommand(2));
   const { index } = await frontend.invalidated(3);
   two.replica.leases.acknowledge(frontend.link, { session: 1, index });
   const reply = await replied;
@@ -224,10 +224,10 @@ function longBatch(count: number, quantity = 1): readonly Command[] {
 test("if a leader fails partway through a batch, a retry at the next leader completes it, and each order exists once", async (t) => {
   const lamps = { ...goods, maxQuantity: 1_000_000, maxPerOrder: 1_000 };
   const items = [{ name: "Lamp", priceMinor: 500, quantity: 100_000 }];
-  const { logs, start, pass } = groupOf(t, { ...lamps, items });
+  const { logs, start, pass } = createReplicaGroup(t, { ...lamps, items });
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];
   logs.elect(one.id);
-  const former = frontendOf(one);
+  const former = connectFrontend(one);
   await former.leading();
   // Take a lease and never acknowledge its invalidations, so that nothing commits: two entries stay in flight, and the
   // rest of the batch stays queued.
@@ -242,7 +242,7 @@ test("if a leader fails partway through a batch, a retry at the next leader comp
   assert.ok(appended > 0 && appended < batch.length, `${appended} orders were appended`);
   assert.ok(fates.slice(appended).every((fate) => fate === "not-leader"));
 
-  const next = frontendOf(two);
+  const next = connectFrontend(two);
   await next.leading();
   const kinds = async (commands: readonly Command[]): Promise<readonly string[]> => {
     const replies = await Promise.all(commands.map(next.submit));
@@ -262,7 +262,7 @@ test("a replica yields to the event loop while it applies the initial items of a
   const count = 30_000;
   const items = Array.from({ length: count }, (_, i) => ({ name: `item ${i}.`, priceMinor: 1, quantity: 1 }));
   const large = { ...goods, items };
-  const { logs, start } = groupOf(t, large);
+  const { logs, start } = createReplicaGroup(t, large);
   const bootstrapper = logs.join(replicaId(2));
   logs.elect(bootstrapper.id);
   for (let there: number | undefined; (there ?? 0) < count; there = (there ?? 0) + itemsPerBootstrapCommand)
@@ -281,21 +281,21 @@ test("a replica yields to the event loop while it applies the initial items of a
 });
 
 test("after a failed leadership transfer, the leader resumes in the same term and still commits its earlier entries", async (t) => {
-  const { logs, start } = groupOf(t);
+  const { logs, start } = createReplicaGroup(t);
   const member = start(replicaId(1));
   logs.elect(member.id);
-  const frontend = frontendOf(member);
+  const frontend = connectFrontend(member);
   await frontend.leading();
   await frontend.lease();
-  const before = frontend.submit(lamp(1));
+  const before = frontend.submit(buyLampCommand(1));
   const { index } = await frontend.invalidated(2);
   member.log.handOver(true);
   assert.equal(await before, "outcome-unknown");
-  assert.equal(await frontend.submit(session), "not-leader");
+  assert.equal(await frontend.submit(openSessionCommand), "not-leader");
   member.replica.leases.request(frontend.link, { request: 2, session: 1 });
   assert.equal(frontend.connection.sent(serviceFrames.leaseGrant).length, 1);
   member.log.handOver(false);
-  const after = frontend.submit(lamp(2));
+  const after = frontend.submit(buyLampCommand(2));
   const next = await frontend.invalidated(3);
   assert.ok(next.index > index);
   member.replica.leases.acknowledge(frontend.link, { session: 1, index: next.index });
@@ -304,10 +304,10 @@ test("after a failed leadership transfer, the leader resumes in the same term an
 });
 
 /** Opens this many sessions at the member, and returns its state as another replica would copy it. */
-async function stateOf(member: Member, sessions: number): Promise<CopiedState> {
-  const frontend = frontendOf(member);
+async function createStateCopy(member: Member, sessions: number): Promise<CopiedState> {
+  const frontend = connectFrontend(member);
   await frontend.leading();
-  for (let i = 0; i < sessions; i++) await frontend.submit(session);
+  for (let i = 0; i < sessions; i++) await frontend.submit(openSessionCommand);
   return {
     index: member.replica.appliedIndex,
     term: term(1),
@@ -316,17 +316,17 @@ async function stateOf(member: Member, sessions: number): Promise<CopiedState> {
 }
 
 /** Installs a copied state into the store, as a real `copyState` must do before it resolves. */
-async function install({ store }: Pick<Member, "store">, copied: CopiedState): Promise<CopiedState> {
+async function installStateCopy({ store }: Pick<Member, "store">, copied: CopiedState): Promise<CopiedState> {
   const copy = await store.beginCopy();
   await copy.install(copied.index, copied.term, copied.state);
   return copied;
 }
 
 test("a replica that is behind the compacted log installs a copied state, answers waiting reads, and continues with later entries", async (t) => {
-  const { logs, start } = groupOf(t);
+  const { logs, start } = createReplicaGroup(t);
   const leader = start(replicaId(1));
   logs.elect(leader.id);
-  const copied = await stateOf(leader, 3);
+  const copied = await createStateCopy(leader, 3);
   const asked: number[] = [];
   const permitted = Promise.withResolvers<void>();
   const late = start(replicaId(2), {
@@ -334,12 +334,12 @@ test("a replica that is behind the compacted log installs a copied state, answer
     copyState: async (atLeast) => {
       asked.push(atLeast);
       await permitted.promise;
-      return install(late, copied);
+      return installStateCopy(late, copied);
     },
   });
   const catalog = new FakeConnection();
   late.replica.feed.follow(new CatalogLink(catalog));
-  const frontend = frontendOf(late);
+  const frontend = connectFrontend(late);
   const query = { kind: "item", item: "Lamp" } as const;
   const freshness = { kind: "at-least", position: position(4) } as const;
   late.replica.read(frontend.link, [{ correlationId: 5, freshness, query }]);
@@ -350,8 +350,8 @@ test("a replica that is behind the compacted log installs a copied state, answer
   // The catalog receives items only now, because the replica had no market before.
   const items = await catalog.first(serviceFrames.feedItems);
   assert.deepEqual([items.index, items.last], [copied.index, true]);
-  const others = frontendOf(leader);
-  await others.submit(session);
+  const others = connectFrontend(leader);
+  await others.submit(openSessionCommand);
   late.replica.read(frontend.link, [
     { correlationId: 6, freshness: { kind: "at-least", position: position(5) }, query },
   ]);
@@ -361,25 +361,25 @@ test("a replica that is behind the compacted log installs a copied state, answer
 });
 
 test("a state copy that was interrupted by a restart is completed before any entry is applied", async (t) => {
-  const { logs, start } = groupOf(t);
+  const { logs, start } = createReplicaGroup(t);
   const leader = start(replicaId(1));
   logs.elect(leader.id);
-  const copied = await stateOf(leader, 2);
+  const copied = await createStateCopy(leader, 2);
   const permitted = Promise.withResolvers<CopiedState>();
   const late = start(replicaId(2), { copying: true, copyState: () => permitted.promise });
-  const frontend = frontendOf(late);
+  const frontend = connectFrontend(late);
   late.replica.read(frontend.link, [
     { correlationId: 1, freshness: { kind: "at-least", position: position(3) }, query: { kind: "position" } },
   ]);
   assert.equal(late.replica.appliedIndex, 0);
-  permitted.resolve(install(late, copied));
+  permitted.resolve(installStateCopy(late, copied));
   await frontend.connection.first(serviceFrames.readReplies);
   assert.equal(late.replica.market.position, 3);
   assert.equal((await late.store.load()).index, copied.index);
 });
 
 test("a replica stops with an error if the log contains a command from a newer version of Bazaar", async (t) => {
-  const { logs, start } = groupOf(t);
+  const { logs, start } = createReplicaGroup(t);
   const newer = logs.join(replicaId(2));
   logs.elect(newer.id);
   const unknownCommand = new Uint8Array([254]);
@@ -392,7 +392,7 @@ test("a replica stops with an error if the log contains a command from a newer v
 });
 
 test("closing a replica aborts a running state copy", async (t) => {
-  const { start } = groupOf(t);
+  const { start } = createReplicaGroup(t);
   const copyState = (_: LogIndex, signal: AbortSignal): Promise<CopiedState> =>
     new Promise((_resolve, reject) => {
       signal.addEventListener("abort", () => reject(signal.reason));
@@ -403,26 +403,26 @@ test("closing a replica aborts a running state copy", async (t) => {
 });
 
 test("a replica compacts its log each time 64 more entries are durable in its store", async (t) => {
-  const { logs, start } = groupOf(t);
+  const { logs, start } = createReplicaGroup(t);
   const member = start(replicaId(1));
   logs.elect(member.id);
-  const frontend = frontendOf(member);
+  const frontend = connectFrontend(member);
   await frontend.leading();
-  for (let i = 0; i < 150; i++) await frontend.submit(session);
+  for (let i = 0; i < 150; i++) await frontend.submit(openSessionCommand);
   const { compacted } = member.log;
   assert.equal(compacted.length, 2);
   assert.ok((compacted[0] ?? 0) >= 64 && (compacted[1] ?? 0) >= (compacted[0] ?? 0) + 64);
 });
 
 test("a new leader waits one second before it appends its first tick", async (t) => {
-  const { logs, start, clock } = groupOf(t);
+  const { logs, start, clock } = createReplicaGroup(t);
   clock.restore();
   const member = start(replicaId(1));
   // Let the replica's tick timer run for a while before the election, so that it next fires less than a second after
   // it.
   await setTimeout(600);
   logs.elect(member.id);
-  await frontendOf(member).leading();
+  await connectFrontend(member).leading();
   const began = performance.now();
   while (member.replica.market.ticks === 0) await setTimeout(5);
   const passed = performance.now() - began;
@@ -430,14 +430,14 @@ test("a new leader waits one second before it appends its first tick", async (t)
 });
 
 test("a new leader places an order at the next position, in a session that was opened under the previous leader", async (t) => {
-  const { logs, start } = groupOf(t);
+  const { logs, start } = createReplicaGroup(t);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];
   logs.elect(one.id);
-  const first = frontendOf(one);
+  const first = connectFrontend(one);
   await first.leading();
-  await first.submit(session);
+  await first.submit(openSessionCommand);
   logs.elect(two.id);
-  const second = frontendOf(two);
+  const second = connectFrontend(two);
   await second.leading();
   const reply = await second.submit(order(inSession(1), "buy", named("rope", 2)));
   assert.ok(typeof reply !== "string" && reply.kind === "placed");
@@ -450,10 +450,10 @@ test("a new leader places an order at the next position, in a session that was o
  */
 async function pausingFollower(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const { logs, start } = groupOf(t);
+  const { logs, start } = createReplicaGroup(t);
   const [leader, follower] = [start(replicaId(1)), start(replicaId(2))];
   logs.elect(leader.id);
-  const frontend = frontendOf(leader);
+  const frontend = connectFrontend(leader);
   await frontend.leading();
   const settle = async (): Promise<number> => {
     for (let i = 0; i < 10; i++) await turn();
@@ -461,7 +461,7 @@ async function pausingFollower(t: TestContext) {
   };
   let keys = 0;
   const order = async (): Promise<number> => {
-    await frontend.submit(lamp(++keys));
+    await frontend.submit(buyLampCommand(++keys));
     return settle();
   };
   await settle();
@@ -480,7 +480,7 @@ test("a follower delays entries to apply them in bulk, but applies them at once 
   assert.equal(await settle(), 0);
   assert.equal(await order(), 1);
   const freshness = { kind: "at-least", position: leader.replica.market.position } as const;
-  follower.replica.read(frontendOf(follower).link, [
+  follower.replica.read(connectFrontend(follower).link, [
     { correlationId: 1, freshness, query: { kind: "position" } },
   ]);
   assert.equal(await settle(), 0);
@@ -492,7 +492,7 @@ test("a follower applies entries without delay while a catalog's reader waits fo
   follower.replica.feed.follow(catalog);
   t.mock.timers.tick(20);
   assert.deepEqual([await order(), await order()], [0, 0]);
-  catalog.askForAwaited();
+  catalog.requestAwaitedPositions();
   catalog.waitFor(position(leader.replica.market.position + 2));
   assert.deepEqual([await order(), await order(), await order()], [0, 0, 1]);
 });

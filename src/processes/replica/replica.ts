@@ -7,11 +7,11 @@
 
 import type { Command } from "../../app/schema.ts";
 import {
+  commandsProposedWithTick,
   decodeCommand,
   encodeBatch,
   encodeCommand,
   encodeReply,
-  proposedWithTick,
   requiredRules,
   schema,
 } from "../../app/schema.ts";
@@ -19,11 +19,11 @@ import { assert } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
 import { formatHash } from "../../lib/hash128.ts";
-import { listSlices } from "../../lib/pacing.ts";
+import { listQueryTimeSlices } from "../../lib/pacing.ts";
 import type { LogIndex, Position, Term } from "../../lib/units.ts";
 import type { CommandKind } from "../../market/core/command.ts";
 import { counters, isBootstrapped, type Market } from "../../market/state/market.ts";
-import { hasParts } from "../../market/stock/locations.ts";
+import { hasBundlesOrLocations } from "../../market/stock/locations.ts";
 import { integritySince } from "../../market/versions.ts";
 import type { ProcessEvent } from "../../protocol/process.ts";
 import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
@@ -34,7 +34,7 @@ import type { GateNotice } from "../../protocol/service.ts";
 import {
   type LeadershipNotice,
   latestProtocol,
-  openGate,
+  openGateNotice,
   type Submission,
   serviceFrames,
 } from "../../protocol/service.ts";
@@ -42,7 +42,7 @@ import { LostLog } from "../../replication/log/lost-log.ts";
 import type { ReplicatedLog } from "../../replication/log/port.ts";
 import type { Shipper } from "../../storage/archive/shipping/shipper.ts";
 import type { Store } from "../../storage/store/port.ts";
-import { invalidationOf, itemsToClaim, OrderItemLookup, writeSetOf } from "./affected-items.ts";
+import { computeWriteSet, itemsToClaim, OrderItemLookup, toInvalidationScope } from "./affected-items.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 import { type AppliedEntry, Applier, type ApplierHost } from "./applier.ts";
 import { ApplyPace } from "./apply-pace.ts";
@@ -125,7 +125,7 @@ const idleAfterTicks = 3;
  * An idle leader records its position in `highestPosition` only once in this many ticks, because each record is a disk
  * write.
  */
-const idleTicksPerRecord = 10;
+const idleTicksPerPositionRecord = 10;
 
 /** The token for entries that bypass `Proposals`, such as bootstrap commands. No submitter waits for them. */
 const noToken = 0;
@@ -144,11 +144,11 @@ export class Replica {
   readonly #orderItems: OrderItemLookup;
   readonly #applier: Applier;
   readonly #readHost: ReplicaReadHost;
-  readonly #links = new Set<FrontendLink>();
+  readonly #frontendLinks = new Set<FrontendLink>();
   readonly #rulesUpgrade: RulesUpgrade;
   readonly #tracer: EntryTracer | undefined;
-  readonly #ticker: NodeJS.Timeout;
-  readonly #applying: Promise<void>;
+  readonly #tickTimer: NodeJS.Timeout;
+  readonly #applierRun: Promise<void>;
   /**
    * Set while this replica is the leader of the current term. It stays set during a leadership transfer, when the
    * replica may not append.
@@ -162,7 +162,7 @@ export class Replica {
    * The facts about the market, such as its rules version, that were last announced to front-ends. Used to detect
    * changes.
    */
-  #announced: Announcement;
+  #lastAnnouncement: Announcement;
   /** Ticks that this replica has proposed since it last applied an entry. */
   #unappliedTicks = 0;
   /** The number of ticks applied since the last client request or change to the market. */
@@ -175,11 +175,11 @@ export class Replica {
     this.#log = log;
     this.#market = market;
     this.#applied = new AppliedProgress(options.applied, market.position, () => this.pace.endPause());
-    this.#announced = this.#announcement();
+    this.#lastAnnouncement = this.#currentAnnouncement();
     this.leases = new LeaseTable({
       leases: log.leases,
       barrier: () => log.barrier(),
-      leaderTerm: () => (this.#fence() === undefined ? undefined : this.#leaderTerm),
+      leaderTerm: () => (this.#appendableTerm() === undefined ? undefined : this.#leaderTerm),
       now: () => performance.now(),
       onEvent: (event) => options.onEvent?.(event),
     });
@@ -187,12 +187,12 @@ export class Replica {
       market,
       applied: this.#applied,
       leases: this.leases,
-      notice: () => this.#notice(),
+      notice: () => this.#leadershipNotice(),
       leads: () => this.#leaderTerm !== undefined,
     });
     this.#proposals = new Proposals({
       market: this.#market,
-      fence: () => this.#fence(),
+      fence: () => this.#appendableTerm(),
       append: (payload, commands, fence, token) => this.#append(payload, commands, fence, token),
       wallClock,
       partsOfOrder: (command) => this.#orderItems.itemsOfOrder(command)?.length,
@@ -212,8 +212,8 @@ export class Replica {
       market,
       store,
       applied: this.#applied,
-      readPoint: () => this.#readPoint(),
-      lists: new ListQueue(listSlices.replica),
+      readPoint: () => this.#catchUpWithBarrier(),
+      lists: new ListQueue(listQueryTimeSlices.replica),
     };
     this.#applier = new Applier({
       log,
@@ -231,8 +231,8 @@ export class Replica {
       onBatch: options.onApplied,
     });
     log.onLeadership(() => this.#leadershipChanged());
-    this.#ticker = setInterval(() => this.#tick(), tickMs);
-    this.#applying = this.#applier.run().catch(options.onFatal);
+    this.#tickTimer = setInterval(() => this.#tick(), tickMs);
+    this.#applierRun = this.#applier.run().catch(options.onFatal);
     this.#leadershipChanged();
   }
 
@@ -261,7 +261,7 @@ export class Replica {
 
   /** The newest version of the market's rules that this replica and every process connected to it support. */
   get knownRules(): number {
-    return Math.min(this.feed.knownRules, ...Array.from(this.#links, (link) => link.knownRules));
+    return Math.min(this.feed.knownRules, ...Array.from(this.#frontendLinks, (link) => link.knownRules));
   }
 
   /**
@@ -269,8 +269,8 @@ export class Replica {
    * change.
    */
   join(link: FrontendLink): void {
-    this.#links.add(link);
-    link.send(serviceFrames.leadership, this.#notice());
+    this.#frontendLinks.add(link);
+    link.send(serviceFrames.leadership, this.#leadershipNotice());
   }
 
   /**
@@ -278,11 +278,11 @@ export class Replica {
    * requires API keys.
    */
   serves(link: FrontendLink): boolean {
-    return link.knownRules >= this.#announced.gate.rules;
+    return link.knownRules >= this.#lastAnnouncement.gate.rules;
   }
 
   leave(link: FrontendLink): void {
-    this.#links.delete(link);
+    this.#frontendLinks.delete(link);
     this.leases.leave(link);
   }
 
@@ -293,12 +293,12 @@ export class Replica {
    */
   submit(link: FrontendLink, submissions: readonly Submission[]): void {
     const traced = link.traced.splice(0);
-    if (this.#fence() === undefined || !this.serves(link)) {
+    if (this.#appendableTerm() === undefined || !this.serves(link)) {
       for (const { correlationId } of submissions)
         link.fail(correlationId, this.serves(link) ? "not-leader" : "unavailable");
       return;
     }
-    const commands = submissions.map(({ command }) => decodeSubmitted(command));
+    const commands = submissions.map(({ command }) => decodeSubmittedCommand(command));
     submissions.forEach(({ correlationId, command: bytes }, i) => {
       const command = commands[i] as Command;
       if (requiredRules(command) > this.#market.rules.version) {
@@ -310,7 +310,7 @@ export class Replica {
           this.#tracer?.follow(command, traceId(link.name, mark.request));
       const add = (): void => this.#proposals.add(command, bytes, { link, correlationId });
       const loading =
-        this.leases.held || this.#announced.hasParts ? this.#orderItems.load(command) : undefined;
+        this.leases.held || this.#lastAnnouncement.hasParts ? this.#orderItems.load(command) : undefined;
       if (loading === undefined) add();
       else void loading.then(add);
     });
@@ -340,10 +340,13 @@ export class Replica {
    */
   async skipTicks(count: number): Promise<void> {
     for (let i = 0; i < count; i++) this.#propose({ kind: "tick" });
-    for (const command of proposedWithTick(this.#market)) this.#propose(command);
+    for (const command of commandsProposedWithTick(this.#market)) this.#propose(command);
     do {
-      assert(this.#leaderTerm !== undefined && this.#fence() !== undefined, "only the leader can skip ticks");
-      for (const kind of schema.commands) this.#proposeDue(kind);
+      assert(
+        this.#leaderTerm !== undefined && this.#appendableTerm() !== undefined,
+        "only the leader can skip ticks",
+      );
+      for (const kind of schema.commands) this.#proposeDueCommands(kind);
       const last = this.#leaderTerm.position + this.#proposals.waiting;
       while (this.#market.position < last)
         await this.#applied.whenIndex((this.#applied.index + 1) as LogIndex);
@@ -359,14 +362,14 @@ export class Replica {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#ticker);
+    clearInterval(this.#tickTimer);
     if (this.#leaderTerm !== undefined) this.#options.highestPosition?.raise(this.#market.position);
     this.#proposals.abandon();
     this.#applier.close();
     await this.#log.close();
     this.#applied.close();
     this.#readHost.lists.close();
-    await this.#applying;
+    await this.#applierRun;
     await this.#options.store.close();
   }
 
@@ -374,21 +377,21 @@ export class Replica {
    * The term in which this replica may append commands, or `undefined`. It must lead, must have applied all entries
    * of earlier leaders, and the market must have all of its initial items.
    */
-  #fence(): Term | undefined {
+  #appendableTerm(): Term | undefined {
     const { leading, term } = this.#log.leadership;
     const established = leading && this.#leaderTerm?.term === term && !this.#isLogLost;
     return established && isBootstrapped(this.#market) ? term : undefined;
   }
 
-  #notice(): LeadershipNotice {
+  #leadershipNotice(): LeadershipNotice {
     const { term, leader } = this.#log.leadership;
     const { rules, earlierKeysUntil, ticks } = this.#market;
-    const { hasWork, stalled, gate, hasParts, isIdle } = this.#announcement();
+    const { hasWork, stalled, gate, hasParts, isIdle } = this.#currentAnnouncement();
     const earlierKeys = ticks <= earlierKeysUntil && earlierKeysUntil > 0;
     return {
       term,
       leader,
-      leading: this.#fence() !== undefined,
+      leading: this.#appendableTerm() !== undefined,
       rules: { version: rules.version, earlierKeys },
       protocol: latestProtocol,
       ...((hasWork || stalled) && { hasWork }),
@@ -399,9 +402,9 @@ export class Replica {
     };
   }
 
-  #announce(): void {
-    const notice = this.#notice();
-    for (const link of this.#links) link.send(serviceFrames.leadership, notice);
+  #sendLeadershipNotice(): void {
+    const notice = this.#leadershipNotice();
+    for (const link of this.#frontendLinks) link.send(serviceFrames.leadership, notice);
     this.feed.announce(notice);
   }
 
@@ -415,7 +418,7 @@ export class Replica {
     }
     if (leading) this.#startTerm(term);
     else this.#proposals.abandon();
-    this.#announce();
+    this.#sendLeadershipNotice();
   }
 
   /**
@@ -434,7 +437,7 @@ export class Replica {
     const finished = (): void => {
       if (this.#startingTerm === term) this.#startingTerm = undefined;
     };
-    this.#checkLog().then(
+    this.#checkForLostEntries().then(
       () => {
         finished();
         if (this.#log.leadership.term !== term || this.#isLogLost) return;
@@ -443,7 +446,7 @@ export class Replica {
         this.pace.endPause();
         this.#bootstrapper = this.#createBootstrapper(leaderTerm);
         this.#bootstrapper.proceed();
-        this.#announce();
+        this.#sendLeadershipNotice();
       },
       (error) => {
         // This replica no longer leads, or reaches no majority. If it still leads, the next tick tries again.
@@ -458,14 +461,14 @@ export class Replica {
    * `highestPosition`. That value is read before the leadership check (barrier), so an intact log includes it, even if
    * this replica was deposed meanwhile. Rejects if the barrier fails.
    */
-  async #checkLog(): Promise<void> {
+  async #checkForLostEntries(): Promise<void> {
     const highest = this.#options.highestPosition?.get() ?? 0;
-    await this.#readPoint();
+    await this.#catchUpWithBarrier();
     const { position } = this.#market;
     if (position >= highest || this.#isLogLost) return;
     this.#isLogLost = true;
     this.#proposals.abandon();
-    this.#announce();
+    this.#sendLeadershipNotice();
     const found = `The log ends at position ${position}, but the market had reached position ${highest}: the log was replaced by an older copy, or its last entries were lost.`;
     this.#options.onLostLog?.(new LostLog(found));
   }
@@ -504,33 +507,34 @@ export class Replica {
   #tick(): void {
     const { leading, term } = this.#log.leadership;
     if (!leading) return;
-    if (this.#fence() === undefined) {
+    if (this.#appendableTerm() === undefined) {
       this.#startTerm(term);
       return;
     }
     const { highestPosition } = this.#options;
-    if (!this.#isIdle || this.#idleTicks % idleTicksPerRecord === 0)
+    if (!this.#isIdle || this.#idleTicks % idleTicksPerPositionRecord === 0)
       highestPosition?.raise(this.#market.position);
     // Check the log again if another host has reported a higher position since the term began. If no majority answers
     // the check, the next tick tries again.
-    if ((highestPosition?.get() ?? 0) > this.#market.position) this.#checkLog().catch(ignoreOperatingFailure);
+    if ((highestPosition?.get() ?? 0) > this.#market.position)
+      this.#checkForLostEntries().catch(ignoreOperatingFailure);
     // The previous leader may have appended a tick a moment ago. Another tick so soon would make holds expire early.
     if (performance.now() - (this.#leaderTerm?.startedMs ?? 0) < tickMs) return;
     this.#propose({ kind: "tick" });
     this.#unappliedTicks++;
     this.#announceIfChanged();
-    for (const command of proposedWithTick(this.#market)) this.#propose(command);
-    for (const kind of schema.commands) this.#proposeDue(kind);
+    for (const command of commandsProposedWithTick(this.#market)) this.#propose(command);
+    for (const kind of schema.commands) this.#proposeDueCommands(kind);
     void this.#rulesUpgrade.proposeIfSupported();
   }
 
-  #proposeDue({ name, due }: CommandKind): void {
+  #proposeDueCommands({ name, due }: CommandKind): void {
     for (let left = due?.(this.#market) ?? 0; left > 0; left--) this.#propose({ kind: name } as Command);
   }
 
   /** Proposes a command that comes from the leader itself, such as a tick, and not from a front-end. */
   #propose(command: Command): void {
-    if (this.#fence() !== undefined) this.#proposals.add(command, encodeCommand(command), undefined);
+    if (this.#appendableTerm() !== undefined) this.#proposals.add(command, encodeCommand(command), undefined);
   }
 
   /**
@@ -544,22 +548,27 @@ export class Replica {
       () => `cannot append in term ${fence}, in which this replica does not lead`,
     );
     const index = this.#log.append(payload, fence, token);
-    const writeSet = writeSetOf(this.#market, commands, leaderTerm.unapplied, this.#orderItems.itemsOfOrder);
+    const writeSet = computeWriteSet(
+      this.#market,
+      commands,
+      leaderTerm.unapplied,
+      this.#orderItems.itemsOfOrder,
+    );
     leaderTerm.appended(index, commands.length, writeSet);
     this.#tracer?.appended(index, leaderTerm.position, commands);
     if (!this.leases.held) return;
     const toClaim = this.leases.hasClaims ? itemsToClaim(writeSet) : undefined;
-    this.leases.invalidate(index, leaderTerm.position, invalidationOf(writeSet), toClaim);
+    this.leases.invalidate(index, leaderTerm.position, toInvalidationScope(writeSet), toClaim);
     if (this.#proposals.waiting === 0) this.leases.endClaims();
   }
 
-  async #readPoint(): Promise<void> {
+  async #catchUpWithBarrier(): Promise<void> {
     await this.#applied.whenIndex(await this.#log.barrier());
   }
 
   #entryApplied(entry: AppliedEntry): void {
     const { index, term, commands, replies, proposed, items, journal } = entry;
-    const hasRequests = !commands.every(isRoutine);
+    const hasRequests = !commands.every(isRoutineCommand);
     this.#options.shipper?.add(index, hasRequests);
     if (this.#leaderTerm?.term === term) this.#leaderTerm.applied(index, this.#market.position, items);
     if (proposed !== undefined) {
@@ -573,7 +582,7 @@ export class Replica {
       // Some of the leader's own commands do only a limited amount of work at a time. Propose another of the same kind
       // if work remains.
       const first = proposed.commands[0] && schema.kindOf(proposed.commands[0]);
-      if (first?.from === "leader") this.#proposeDue(first);
+      if (first?.from === "leader") this.#proposeDueCommands(first);
     }
     this.#unappliedTicks = 0;
     if (hasRequests || items.length > 0 || journal.length > 0) this.#idleTicks = 0;
@@ -589,25 +598,25 @@ export class Replica {
     this.#announceIfChanged();
   }
 
-  #announcement(): Announcement {
+  #currentAnnouncement(): Announcement {
     const { rules } = this.#market;
     const hasWork = schema.features.some(({ needsFrontends }) => needsFrontends?.(this.#market));
     const stalled = this.#unappliedTicks >= stalledAfterTicks;
-    const gate = schema.gate?.state(this.#market) ?? openGate;
+    const gate = schema.gate?.state(this.#market) ?? openGateNotice;
     return {
       bootstrapped: isBootstrapped(this.#market),
       rules: rules.version,
       hasWork,
       stalled,
       gate,
-      hasParts: hasParts(this.#market),
+      hasParts: hasBundlesOrLocations(this.#market),
       isIdle: hasWork && this.#idleTicks >= idleAfterTicks,
     };
   }
 
   #announceIfChanged(): void {
-    const before = this.#announced;
-    const now = this.#announcement();
+    const before = this.#lastAnnouncement;
+    const now = this.#currentAnnouncement();
     const isSame =
       before.bootstrapped === now.bootstrapped &&
       before.rules === now.rules &&
@@ -615,16 +624,16 @@ export class Replica {
       before.isIdle === now.isIdle &&
       before.hasParts === now.hasParts;
     if (isSame && before.stalled === now.stalled && before.gate.changed === now.gate.changed) return;
-    this.#announced = now;
-    this.#announce();
+    this.#lastAnnouncement = now;
+    this.#sendLeadershipNotice();
   }
 }
 
 const isTick = ({ kind }: Command): boolean => kind === "tick";
-const isRoutine = (command: Command): boolean =>
+const isRoutineCommand = (command: Command): boolean =>
   isTick(command) || schema.kindOf(command).isRoutine?.(command) === true;
 
-function decodeSubmitted(bytes: Uint8Array): Command {
+function decodeSubmittedCommand(bytes: Uint8Array): Command {
   const command = decodeCommand(bytes);
   if (schema.kindOf(command).from === "leader")
     throw new DecodeError(`a front-end may not submit ${command.kind}`);

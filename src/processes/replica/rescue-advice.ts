@@ -1,13 +1,17 @@
 /** Recovery instructions for the operator when a replica cannot continue. */
 
 import { dirname, join } from "node:path";
-import { shellWord } from "../../lib/shell-word.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import type { Market } from "../../market/state/market.ts";
 import { orderCount } from "../../market/state/order-numbers.ts";
 import type { OrderConfig } from "../../protocol/process.ts";
-import { type Deployment, rebuildSteps, rescueSteps } from "../../protocol/recovery-advice.ts";
+import {
+  type Deployment,
+  lostDatabaseRecoverySteps,
+  lostLogRecoverySteps,
+} from "../../protocol/recovery-advice.ts";
 
-export const deploymentOf = ({ directory, archive, isStandalone }: OrderConfig): Deployment => ({
+export const describeDeployment = ({ directory, archive, isStandalone }: OrderConfig): Deployment => ({
   data: dirname(directory),
   archive: archive?.location,
   isStandalone,
@@ -28,7 +32,7 @@ export function damageAdvice({ message }: Error, config: OrderConfig): string {
   return [
     `${message}.`,
     "The next start rebuilds the database by itself if the log was never compacted, or with --auto-restore. Otherwise:",
-    ...rebuildSteps({ ...deploymentOf(config), readableReplica: config.name }),
+    ...lostDatabaseRecoverySteps({ ...describeDeployment(config), readableReplica: config.name }),
   ].join("\n");
 }
 
@@ -69,13 +73,17 @@ export function crashAdvice(
 function restoreSteps(config: OrderConfig, market: Market): string {
   const { name, engine, cluster, archive, isStandalone } = config;
   const [position, orders] = [market.position, orderCount(market)];
-  const deployment = { ...deploymentOf(config), isOnEngine: engine !== undefined, isRunning: !isStandalone };
+  const deployment = {
+    ...describeDeployment(config),
+    isOnEngine: engine !== undefined,
+    isRunning: !isStandalone,
+  };
   const onEngine = [
     "Run the first command on every host. NEW_LOG is the engine's address with a new name, as in etcd://HOSTS/second or",
     "postgres://HOSTS/DATABASE?name=second. If you chose a --host-name, pass it to `restore` too.",
     "The other hosts then use --join with that address, and an empty data directory. See docs/several-machines.md.",
   ];
-  const folder = archive && shellWord(`${archive.location.replace(/\/+$/, "")}/${cluster}`);
+  const folder = archive && quoteForShell(`${archive.location.replace(/\/+$/, "")}/${cluster}`);
   if (position === 0 && !isOnlyCopy(config))
     return `${name} has no data. Restore the market from another replica.`;
   if (position === 0) {
@@ -83,7 +91,7 @@ function restoreSteps(config: OrderConfig, market: Market): string {
       folder === undefined ? "Set BACKUP to your newest backup, and restore it" : "Restore the archive";
     return [
       `${name} has no data. ${source}. Later orders are lost.`,
-      ...rescueSteps(deployment, { source: folder ?? '"$BACKUP"' }),
+      ...lostLogRecoverySteps(deployment, { source: folder ?? '"$BACKUP"' }),
     ].join("\n");
   }
   const choice = isOnlyCopy(config)
@@ -91,7 +99,7 @@ function restoreSteps(config: OrderConfig, market: Market): string {
     : "the failed replica with the highest position. If that is this replica";
   return [
     `${name} has ${orders} ${orders === 1 ? "order" : "orders"}, up to position ${position}. Restore the market from ${choice}:`,
-    ...rescueSteps(deployment, { replica: name }),
+    ...lostLogRecoverySteps(deployment, { replica: name }),
     ...(folder === undefined
       ? []
       : ["If the archive has later sales, `up` refuses to start, and says how to restore them."]),

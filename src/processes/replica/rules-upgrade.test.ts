@@ -8,8 +8,8 @@ import { Listener } from "../../lib/net/listener.ts";
 import { logIndex, type ReplicaId, replicaId } from "../../lib/units.ts";
 import { bootstrapCommand } from "../../market/core/bootstrap.ts";
 import { MemoryLogGroup } from "../../replication/log/memory-log.test-support.ts";
-import { copierHello, openSource, storeOf } from "../../storage/state-copy/copy.test-support.ts";
-import { rulesKnownBy } from "../../storage/state-copy/copy-client.ts";
+import { copierHello, openSource, sampleStoreWith } from "../../storage/state-copy/copy.test-support.ts";
+import { queryLowestRulesVersion } from "../../storage/state-copy/copy-client.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { Replica } from "./replica.ts";
 import { RulesUpgrade } from "./rules-upgrade.ts";
@@ -41,14 +41,14 @@ function createUpgrade(here = latestRules) {
   return { host, rulesUpgrade, questions, proposed, answered };
 }
 
-const newest: Command = { kind: "adopt-rules", version: latestRules };
+const adoptLatestRulesCommand: Command = { kind: "adopt-rules", version: latestRules };
 
 test("the leader proposes a new rules version only when all other replicas support it", async () => {
   const { proposed, answered } = createUpgrade();
   await answered(1);
   assert.deepEqual(proposed, []);
   await answered(latestRules);
-  assert.deepEqual(proposed, [newest]);
+  assert.deepEqual(proposed, [adoptLatestRulesCommand]);
 });
 
 test("the leader does not ask other replicas for their rules version while one of its own front-ends or catalogs is too old", async () => {
@@ -57,7 +57,7 @@ test("the leader does not ask other replicas for their rules version while one o
   assert.equal(questions.length, 0);
   host.here = latestRules;
   await answered(latestRules);
-  assert.deepEqual(proposed, [newest]);
+  assert.deepEqual(proposed, [adoptLatestRulesCommand]);
 });
 
 test("no new rules version is proposed if an older process connects during the version check", async () => {
@@ -84,10 +84,10 @@ test("only one version check runs at a time, and none once the market has the ne
 
 test("asking replicas for their rules version yields the lowest, and an old or unreachable replica counts as version 1", async (t) => {
   const [two, three] = await Promise.all(
-    [2, 3].map((id) => openSource(t, id, storeOf(1), { knownRules: () => id })),
+    [2, 3].map((id) => openSource(t, id, sampleStoreWith(1), { knownRules: () => id })),
   );
   assert.ok(two !== undefined && three !== undefined);
-  assert.equal(await rulesKnownBy([two.address, three.address], copierHello), 2);
+  assert.equal(await queryLowestRulesVersion([two.address, three.address], copierHello), 2);
   const host = "127.0.0.1";
   const earlier = await Listener.open({ host, port: 0 }, (connection) => {
     let frames = 0;
@@ -102,13 +102,17 @@ test("asking replicas for their rules version yields the lowest, and an old or u
   });
   t.after(() => earlier.close());
   const address = { id: 4, name: "order-4", host, port: earlier.port };
-  assert.equal(await rulesKnownBy([two.address, address], copierHello), 1);
+  assert.equal(await queryLowestRulesVersion([two.address, address], copierHello), 1);
   await three.close();
-  assert.equal(await rulesKnownBy([two.address, three.address], copierHello), 1, "nobody answers there");
+  assert.equal(
+    await queryLowestRulesVersion([two.address, three.address], copierHello),
+    1,
+    "nobody answers there",
+  );
 });
 
 /** Creates a log with a market at rules version 1, and a function that starts replicas on it. */
-function earlierMarket(t: TestContext) {
+function createRulesVersion1Group(t: TestContext) {
   const logs = new MemoryLogGroup();
   const bootstrapper = logs.join(replicaId(9));
   logs.elect(replicaId(9));
@@ -142,7 +146,7 @@ function earlierMarket(t: TestContext) {
 
 test("a leader that is deposed while checking rules versions proposes nothing, and the next leader completes the upgrade", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
-  const { logs, start } = earlierMarket(t);
+  const { logs, start } = createRulesVersion1Group(t);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];
   const ticksUntil = async (isSo: () => boolean): Promise<void> => {
     while (!isSo()) {

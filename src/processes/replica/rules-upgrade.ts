@@ -22,7 +22,7 @@ export interface RulesUpgradeHost {
 
 export class RulesUpgrade {
   readonly #host: RulesUpgradeHost;
-  #asking = false;
+  #isCheckingPeers = false;
 
   constructor(host: RulesUpgradeHost) {
     this.#host = host;
@@ -32,10 +32,10 @@ export class RulesUpgrade {
   async proposeIfSupported(): Promise<void> {
     const { market, knownLocally, knownByPeers, propose } = this.#host;
     const isNewer = (known: number): boolean => known > market.rules.version;
-    if (this.#asking || !isNewer(latestRules) || !isNewer(knownLocally())) return;
-    this.#asking = true;
+    if (this.#isCheckingPeers || !isNewer(latestRules) || !isNewer(knownLocally())) return;
+    this.#isCheckingPeers = true;
     const known = Math.min(await knownByPeers(), knownLocally());
-    this.#asking = false;
+    this.#isCheckingPeers = false;
     if (isNewer(known)) propose({ kind: "adopt-rules", version: known });
   }
 }

@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { compareStates, divergedAt, minorityReplicas, type ReplicaHash } from "./state-comparison.ts";
+import {
+  compareStates,
+  findDivergencePosition,
+  minorityReplicas,
+  type ReplicaHash,
+} from "./state-comparison.ts";
 
 const hashAt = (name: string, position: number, hash: string): ReplicaHash => ({ name, position, hash });
-const names = ["order-1", "order-2"];
+const replicaNames = ["order-1", "order-2"];
 
 test("replicas' states are compared at the highest position for which every replica has reported a hash", () => {
   const sightings = [
@@ -14,7 +19,7 @@ test("replicas' states are compared at the highest position for which every repl
     hashAt("order-2", 1_024, "aa"),
     hashAt("order-2", 2_048, "bb"),
   ];
-  assert.deepEqual(compareStates(names, sightings), { kind: "equal", position: 2_048, hash: "bb" });
+  assert.deepEqual(compareStates(replicaNames, sightings), { kind: "equal", position: 2_048, hash: "bb" });
 });
 
 test("different state hashes at one position are reported even if the replicas agree at a higher position", () => {
@@ -24,7 +29,7 @@ test("different state hashes at one position are reported even if the replicas a
     hashAt("order-1", 1, "aa"),
     hashAt("order-2", 1, "bb"),
   ];
-  const found = compareStates(names, sightings);
+  const found = compareStates(replicaNames, sightings);
   assert.equal(found.kind === "different" && found.position, 1);
 });
 
@@ -35,7 +40,7 @@ test("one replica that reports two different state hashes for the same position 
 
 test("comparing replicas that have no hash at the same position reports no-common-position", () => {
   const apart = [hashAt("order-1", 1, "aa"), hashAt("order-2", 2, "bb")];
-  assert.deepEqual(compareStates(names, apart), { kind: "no-common-position" });
+  assert.deepEqual(compareStates(replicaNames, apart), { kind: "no-common-position" });
 });
 
 test("minorityReplicas names the replica whose hash differs from the majority's, and nobody if no hash has a majority", () => {
@@ -52,7 +57,7 @@ test("minorityReplicas names the replica whose hash differs from the majority's,
 });
 
 /** Order replicas that published these hashes, at positions 1024, 2048, …. */
-function cluster(...published: readonly (readonly string[])[]): ClusterStatus {
+function clusterWithHashes(...published: readonly (readonly string[])[]): ClusterStatus {
   const processes = published.map((hashes, i) => ({
     name: `order-${i + 1}`,
     role: "order" as const,
@@ -69,21 +74,25 @@ function cluster(...published: readonly (readonly string[])[]): ClusterStatus {
 }
 
 test("a replica has diverged if a majority of all replicas agrees on a different state hash at the same position", () => {
-  const one = cluster(["a", "b"], ["a", "x"], ["a", "b"]);
-  assert.equal(divergedAt("order-2", one), 2_048);
-  assert.equal(divergedAt("order-1", one), undefined);
+  const one = clusterWithHashes(["a", "b"], ["a", "x"], ["a", "b"]);
+  assert.equal(findDivergencePosition("order-2", one), 2_048);
+  assert.equal(findDivergencePosition("order-1", one), undefined);
 });
 
 test("a replica's divergence is detected at an older position if no hash has a majority at the newest one", () => {
-  const one = cluster(["a", "b"], ["x", "y"], ["a"]);
-  assert.equal(divergedAt("order-2", one), 1_024);
-  assert.equal(divergedAt("order-1", one), undefined);
+  const one = clusterWithHashes(["a", "b"], ["x", "y"], ["a"]);
+  assert.equal(findDivergencePosition("order-2", one), 1_024);
+  assert.equal(findDivergencePosition("order-1", one), undefined);
 });
 
 test("no replica has diverged if all agree, or if no hash has a majority", () => {
-  assert.equal(divergedAt("order-1", cluster(["a", "b"], ["a"], [])), undefined);
-  const split = cluster(["a"], ["b"], []);
-  assert.equal(divergedAt("order-1", split), undefined);
-  assert.equal(divergedAt("order-2", split), undefined);
-  assert.equal(divergedAt("order-1", cluster(["a"], ["b"], ["b"], [], [])), undefined, "two of five");
+  assert.equal(findDivergencePosition("order-1", clusterWithHashes(["a", "b"], ["a"], [])), undefined);
+  const split = clusterWithHashes(["a"], ["b"], []);
+  assert.equal(findDivergencePosition("order-1", split), undefined);
+  assert.equal(findDivergencePosition("order-2", split), undefined);
+  assert.equal(
+    findDivergencePosition("order-1", clusterWithHashes(["a"], ["b"], ["b"], [], [])),
+    undefined,
+    "two of five",
+  );
 });

@@ -37,7 +37,9 @@ export type StateComparison =
   | { readonly kind: "different"; readonly position: number; readonly hashes: readonly ReplicaHash[] };
 
 /** The hashes grouped by position, the highest first. */
-function byPosition(reports: readonly ReplicaHash[]): readonly (readonly [number, readonly ReplicaHash[]])[] {
+function groupByPosition(
+  reports: readonly ReplicaHash[],
+): readonly (readonly [number, readonly ReplicaHash[]])[] {
   const positions = new Map<number, ReplicaHash[]>();
   for (const report of reports) {
     const at = positions.get(report.position);
@@ -54,7 +56,7 @@ function byPosition(reports: readonly ReplicaHash[]): readonly (readonly [number
  */
 export function compareStates(names: readonly string[], reports: readonly ReplicaHash[]): StateComparison {
   let common: StateComparison = { kind: "no-common-position" };
-  for (const [position, atPosition] of byPosition(reports)) {
+  for (const [position, atPosition] of groupByPosition(reports)) {
     const [first] = atPosition;
     if (first === undefined) continue;
     if (atPosition.some(({ hash }) => hash !== first.hash)) {
@@ -89,9 +91,9 @@ export function minorityReplicas(
  * The highest position at which a majority of all replicas has a different state than the replica `name`, if any. Older
  * positions are compared too, because under load few replicas have reached the newest one.
  */
-export function divergedAt(name: string, { processes }: ClusterStatus): number | undefined {
+export function findDivergencePosition(name: string, { processes }: ClusterStatus): number | undefined {
   const replicas = processes.filter(({ role }) => role === "order");
-  const divergence = byPosition(replicas.flatMap(publishedHashes)).find(([, atPosition]) =>
+  const divergence = groupByPosition(replicas.flatMap(publishedHashes)).find(([, atPosition]) =>
     minorityReplicas(atPosition, replicas.length).includes(name),
   );
   return divergence?.[0];

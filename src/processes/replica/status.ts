@@ -9,7 +9,7 @@ import type { OperatedLog } from "../../replication/log/operated-log.ts";
 import { raftTimes } from "../../replication/raft/raft-times.ts";
 import type { Replica } from "./replica.ts";
 
-function stateOf(role: OperatedLog["role"]): ReplicaState {
+function replicaStateForRole(role: OperatedLog["role"]): ReplicaState {
   return role === "pre-candidate" ? "candidate" : role;
 }
 
@@ -38,7 +38,7 @@ export function replicaStatus(log: OperatedLog, replica: Replica, isRebuilding: 
   );
   return {
     incarnation: log.incarnation,
-    state: recoveryText === undefined ? stateOf(log.role) : "recovering",
+    state: recoveryText === undefined ? replicaStateForRole(log.role) : "recovering",
     term,
     ...(leader !== undefined && { leader }),
     position: replica.market.position,

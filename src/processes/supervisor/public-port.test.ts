@@ -16,7 +16,7 @@ import { PublicPort, type Target } from "./public-port.ts";
  * The script of a fake front-end. On each connection it sends its own name, and then echoes all data. If its name is
  * "mute", it accepts no connections.
  */
-const program = `
+const fakeFrontendScript = `
 const name = process.argv[1];
 process.on("message", ({ kind }, socket) => {
   if (kind === "stop") process.exit(0);
@@ -39,7 +39,7 @@ after(() => {
   for (const socket of sockets) socket.destroy();
 });
 
-interface Started {
+interface StartedPublicPort {
   readonly port: number;
   readonly processes: readonly SupervisedProcess[];
 }
@@ -52,16 +52,21 @@ async function until(what: string, holds: () => boolean): Promise<void> {
   }
 }
 
-const start = (t: TestContext, ...names: string[]): Promise<Started> => startWithin(2_000, t, ...names);
+const startPublicPort = (t: TestContext, ...names: string[]): Promise<StartedPublicPort> =>
+  startPublicPortWithTimeout(2_000, t, ...names);
 
 /** Starts a public port and one fake front-end per name. A connection waits at most `waitMs` for a front-end. */
-async function startWithin(waitMs: number, t: TestContext, ...names: string[]): Promise<Started> {
+async function startPublicPortWithTimeout(
+  waitMs: number,
+  t: TestContext,
+  ...names: string[]
+): Promise<StartedPublicPort> {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-public-port-"));
   const publicPort = await PublicPort.open([{ host: "127.0.0.1", port: 0 }], { waiting: 1_000, waitMs });
   const logs = names.map((_, i) => new ProcessLog(join(directory, `${i}.log`), `frontend-${i}`));
   const processes = logs.map((log, i) => {
     const name = names[i] ?? "";
-    const command = [process.execPath, "-e", program, name];
+    const command = [process.execPath, "-e", fakeFrontendScript, name];
     return new SupervisedProcess(
       { name, role: "frontend", id: i + 1, host: "127.0.0.1", port: 0, command, log },
       {
@@ -93,7 +98,7 @@ interface Client {
   readonly tookMs: Promise<number>;
 }
 
-function client(port: number): Client {
+function connectClient(port: number): Client {
   const began = performance.now();
   const socket = connect(port, "127.0.0.1");
   sockets.add(socket);
@@ -143,14 +148,14 @@ class FakeTarget implements Target {
   }
 }
 
-async function greetings(port: number, count: number): Promise<string[]> {
+async function collectGreetings(port: number, count: number): Promise<string[]> {
   const seen: string[] = [];
-  for (let i = 0; i < count; i++) seen.push(await client(port).greeting);
+  for (let i = 0; i < count; i++) seen.push(await connectClient(port).greeting);
   return seen;
 }
 
 /** Writes `sent` to the socket, and resolves when the echoed data contains `text`. */
-async function echoed(socket: Socket, text: string, sent = text): Promise<void> {
+async function waitForEcho(socket: Socket, text: string, sent = text): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   let received = "";
   socket.on("data", (bytes: Buffer) => {
@@ -162,18 +167,18 @@ async function echoed(socket: Socket, text: string, sent = text): Promise<void> 
 }
 
 test("connections go to the front-ends round robin, without losing data sent before the handover", async (t) => {
-  const { port } = await start(t, "a", "b");
-  const seen = await greetings(port, 4);
+  const { port } = await startPublicPort(t, "a", "b");
+  const seen = await collectGreetings(port, 4);
   assert.deepEqual(seen.toSorted(), ["a", "a", "b", "b"]);
   assert.notEqual(seen[0], seen[1]);
-  const early = client(port);
+  const early = connectClient(port);
   early.socket.write("early ");
-  await echoed(early.socket, "early late", "late");
+  await waitForEcho(early.socket, "early late", "late");
 });
 
 test("the public port serves all of a hundred simultaneous connections", async (t) => {
-  const { port } = await start(t, "a", "b");
-  const all = await Promise.all(Array.from({ length: 100 }, () => client(port).greeting));
+  const { port } = await startPublicPort(t, "a", "b");
+  const all = await Promise.all(Array.from({ length: 100 }, () => connectClient(port).greeting));
   assert.equal(all.filter((name) => name === "a" || name === "b").length, 100);
 });
 
@@ -183,7 +188,7 @@ test("a burst of connections is divided equally between two front-ends, even if 
   const quick = new FakeTarget(0);
   const slow = new FakeTarget(3);
   publicPort.serve([quick, slow]);
-  const closed = Array.from({ length: 100 }, () => client(publicPort.port).greeting);
+  const closed = Array.from({ length: 100 }, () => connectClient(publicPort.port).greeting);
   await Promise.all(closed);
   assert.deepEqual([quick.taken, slow.taken], [50, 50]);
 });
@@ -194,33 +199,33 @@ test("the supervisor's pings tell a front-end whether client connections are wai
   const target = new FakeTarget(0);
   target.isResponsive = () => target.hasBacklog;
   publicPort.serve([target]);
-  await client(publicPort.port).greeting;
+  await connectClient(publicPort.port).greeting;
   assert.equal(target.taken, 1);
   await until("a ping without a backlog", () => !target.hasBacklog);
 });
 
 test("a paused front-end gets no new connections, and after resuming serves both its old connections and new ones", async (t) => {
-  const { port, processes } = await start(t, "a", "b");
-  const kept = [client(port), client(port)];
+  const { port, processes } = await startPublicPort(t, "a", "b");
+  const kept = [connectClient(port), connectClient(port)];
   const ofA = (await kept[0]?.greeting) === "a" ? kept[0] : kept[1];
   const [a] = processes;
   assert.ok(ofA !== undefined && a !== undefined);
   assert.ok(a.pause());
-  const during = Array.from({ length: 10 }, () => client(port));
+  const during = Array.from({ length: 10 }, () => connectClient(port));
   for (const one of during) assert.equal(await one.greeting, "b");
   for (const one of during) assert.ok((await one.tookMs) < 1_000);
   assert.ok(a.resume());
-  await echoed(ofA.socket, "still here");
+  await waitForEcho(ofA.socket, "still here");
   await until("it to be in turn", () => a.connections.isResponsive(performance.now()));
-  assert.ok((await greetings(port, 2)).includes("a"));
+  assert.ok((await collectGreetings(port, 2)).includes("a"));
 });
 
 test("a front-end paused by an external SIGSTOP delays at most one connection, and serves it when resumed", async (t) => {
-  const { port, processes } = await start(t, "a", "b");
+  const { port, processes } = await startPublicPort(t, "a", "b");
   const pid = processes[0]?.pid;
   assert.ok(pid !== undefined);
   process.kill(pid, "SIGSTOP");
-  const clients = Array.from({ length: 20 }, () => client(port));
+  const clients = Array.from({ length: 20 }, () => connectClient(port));
   let served = 0;
   for (const { greeting } of clients) void greeting.then(() => served++);
   await until("all but one to be served", () => served >= 19);
@@ -231,10 +236,10 @@ test("a front-end paused by an external SIGSTOP delays at most one connection, a
 });
 
 test("a connection that a killed front-end had not accepted is served by another one", async (t) => {
-  const { port, processes } = await start(t, "mute", "b");
+  const { port, processes } = await startPublicPort(t, "mute", "b");
   const [mute] = processes;
   // Round robin: each front-end gets one of the two connections.
-  const clients = [client(port), client(port)];
+  const clients = [connectClient(port), connectClient(port)];
   await Promise.race(clients.map(({ greeting }) => greeting));
   assert.notEqual(mute?.connections.busySinceMs, undefined);
   mute?.kill(true);
@@ -242,31 +247,31 @@ test("a connection that a killed front-end had not accepted is served by another
 });
 
 test("killing a front-end closes only its own connections, and another front-end serves new ones at once", async (t) => {
-  const { port, processes } = await start(t, "a", "b");
-  const pair = [client(port), client(port)];
+  const { port, processes } = await startPublicPort(t, "a", "b");
+  const pair = [connectClient(port), connectClient(port)];
   const names = await Promise.all(pair.map(({ greeting }) => greeting));
   const [ofA, ofB] = names[0] === "a" ? pair : pair.toReversed();
   assert.ok(ofA !== undefined && ofB !== undefined);
   const closed = new Promise((resolve) => ofA.socket.once("close", resolve));
   processes[0]?.kill(true);
-  const next = client(port);
+  const next = connectClient(port);
   assert.equal(await next.greeting, "b");
   assert.ok((await next.tookMs) < 1_000);
   await closed;
-  await echoed(ofB.socket, "unharmed");
+  await waitForEcho(ofB.socket, "unharmed");
 });
 
 test("while no front-end responds, a connection waits for one, and is closed when its time limit passes", async (t) => {
   const waitMs = 1_000;
-  const { port, processes } = await startWithin(waitMs, t, "a");
+  const { port, processes } = await startPublicPortWithTimeout(waitMs, t, "a");
   const [a] = processes;
   assert.ok(a !== undefined);
   assert.ok(a.pause());
-  const inVain = client(port);
+  const inVain = connectClient(port);
   assert.equal(await inVain.greeting, "");
   const tookMs = await inVain.tookMs;
   assert.ok(tookMs >= waitMs - 5 && tookMs < waitMs + 1_000, `${tookMs}`);
-  const patient = client(port);
+  const patient = connectClient(port);
   await new Promise((resolve) => patient.socket.once("connect", resolve));
   assert.ok(a.resume());
   assert.equal(await patient.greeting, "a");
@@ -281,14 +286,14 @@ test("when the queue of connections waiting for a front-end is full, further con
   t.after(() => publicPort.close());
   // `serve` is never called, so these connections stay in the queue: no front-end takes them, and their time limit is
   // not checked.
-  const waiting = Array.from({ length: waitingMax }, () => client(publicPort.port));
+  const waiting = Array.from({ length: waitingMax }, () => connectClient(publicPort.port));
   await Promise.all(waiting.map(({ socket }) => new Promise((resolve) => socket.once("connect", resolve))));
-  assert.equal(await client(publicPort.port).greeting, "");
+  assert.equal(await connectClient(publicPort.port).greeting, "");
   assert.ok(waiting.every(({ socket }) => !socket.closed));
 });
 
 test("opening a public port that is in use fails with a message that another program has taken it", async (t) => {
-  const { port } = await start(t, "a");
+  const { port } = await startPublicPort(t, "a");
   await assert.rejects(PublicPort.open([{ host: "127.0.0.1", port }]), (error) => {
     assert.ok(error instanceof CommandFailure);
     assert.match(error.message, new RegExp(`Port ${port} on 127.0.0.1 is taken by another program`));

@@ -15,7 +15,7 @@
 
 import { createServer, type Server, type Socket } from "node:net";
 import { present } from "../../lib/assert.ts";
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 import type { Address } from "../../lib/net/address.ts";
 import { connectionLimitFor } from "../../lib/net/connection-limit.ts";
 import { listen, portOf } from "../../lib/net/server-socket.ts";
@@ -33,7 +33,7 @@ const turnWaitMs = 10;
  * The number of file descriptors that the supervisor reserves for its children's IPC channels, output pipes and logs,
  * and for the control socket.
  */
-const reservedFiles = 256;
+const reservedFileDescriptors = 256;
 
 interface PublicPortLimits {
   /** The maximum number of connections that wait for a front-end. Further ones are closed at once. */
@@ -46,7 +46,7 @@ const publicPortLimits: PublicPortLimits = { waiting: 1_024, waitMs: 2_000 };
 
 /** Returns the public port's limits, with the connection queue shortened to fit the supervisor's open-file limit. */
 export function limitsForOpenFiles(openFilesMax: number | undefined): PublicPortLimits {
-  const waiting = connectionLimitFor(openFilesMax, reservedFiles, publicPortLimits.waiting);
+  const waiting = connectionLimitFor(openFilesMax, reservedFileDescriptors, publicPortLimits.waiting);
   return { ...publicPortLimits, waiting };
 }
 
@@ -66,10 +66,10 @@ export class PublicPort {
   readonly #limits: PublicPortLimits;
   #targets: readonly Target[] = [];
   /** The index of the front-end whose turn is next in the round robin. */
-  #turn = 0;
+  #nextTargetIndex = 0;
   /** The connections that wait for a front-end, oldest first. */
-  #waiting: WaitingConnection[] = [];
-  #pings: NodeJS.Timeout | undefined;
+  #waitingConnections: WaitingConnection[] = [];
+  #pingTimer: NodeJS.Timeout | undefined;
   #turnTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -92,7 +92,7 @@ export class PublicPort {
       // only after a second.
       await listen(server, { ...address, backlog: limits.waiting }).catch((error: Error) => {
         port.close();
-        throw publicPortFailure(address.host, address.port, systemCode(error) ?? error.message);
+        throw publicPortFailure(address.host, address.port, systemErrorCode(error) ?? error.message);
       });
     }
     return port;
@@ -107,45 +107,45 @@ export class PublicPort {
   serve(targets: readonly Target[]): void {
     this.#targets = targets;
     for (const target of targets) target.onResponse(() => this.#dispatch());
-    this.#pings = setInterval(() => this.#tick(), pingEveryMs);
+    this.#pingTimer = setInterval(() => this.#tick(), pingEveryMs);
   }
 
   /** Stops listening, and closes the queued connections. Connections already handed to a front-end stay open. */
   close(): void {
     this.#isClosed = true;
-    clearInterval(this.#pings);
+    clearInterval(this.#pingTimer);
     clearTimeout(this.#turnTimer);
     for (const server of this.#servers) server.close();
-    for (const { socket } of this.#waiting) socket.destroy();
-    this.#waiting = [];
+    for (const { socket } of this.#waitingConnections) socket.destroy();
+    this.#waitingConnections = [];
   }
 
   #accept(socket: Socket): void {
     // The client may disconnect while the connection waits.
     socket.on("error", () => undefined);
-    if (this.#waiting.length >= this.#limits.waiting) {
+    if (this.#waitingConnections.length >= this.#limits.waiting) {
       socket.destroy();
       return;
     }
-    this.#waiting.push({ socket, untilMs: performance.now() + this.#limits.waitMs });
+    this.#waitingConnections.push({ socket, untilMs: performance.now() + this.#limits.waitMs });
     this.#dispatch();
   }
 
   #tick(): void {
-    for (const target of this.#targets) target.ping(this.#waiting.length > 0);
+    for (const target of this.#targets) target.ping(this.#waitingConnections.length > 0);
     this.#dispatch();
     const now = performance.now();
-    const expired = this.#waiting.filter(({ untilMs }) => untilMs <= now);
+    const expired = this.#waitingConnections.filter(({ untilMs }) => untilMs <= now);
     if (expired.length === 0) return;
-    this.#waiting = this.#waiting.filter(({ untilMs }) => untilMs > now);
+    this.#waitingConnections = this.#waitingConnections.filter(({ untilMs }) => untilMs > now);
     for (const { socket } of expired) socket.destroy();
   }
 
   #dispatch(): void {
-    while (this.#waiting.length > 0) {
+    while (this.#waitingConnections.length > 0) {
       const target = this.#nextInTurn();
       if (target === undefined) return;
-      const next = this.#waiting.shift();
+      const next = this.#waitingConnections.shift();
       if (next !== undefined) void this.#send(next, target);
     }
   }
@@ -157,12 +157,12 @@ export class PublicPort {
     // answers with 503.
     const hasRoom = this.#targets.some((target) => target.isResponsive(now) && !target.isFull);
     for (let i = 0; i < this.#targets.length; i++) {
-      const at = (this.#turn + i) % this.#targets.length;
+      const at = (this.#nextTargetIndex + i) % this.#targets.length;
       const target = this.#targets[at];
       if (target?.isResponsive(now) !== true || (hasRoom && target.isFull)) continue;
       const { busySinceMs } = target;
       if (busySinceMs === undefined) {
-        this.#turn = at + 1;
+        this.#nextTargetIndex = at + 1;
         return target;
       }
       const waitMs = busySinceMs + turnWaitMs - now;
@@ -183,7 +183,7 @@ export class PublicPort {
 
   async #send(connection: WaitingConnection, target: Target): Promise<void> {
     const outcome = await target.send(connection.socket);
-    if (outcome === "not-taken" && !this.#isClosed) this.#waiting.unshift(connection);
+    if (outcome === "not-taken" && !this.#isClosed) this.#waitingConnections.unshift(connection);
     else if (outcome !== "moved") connection.socket.destroy();
     this.#dispatch();
   }

@@ -7,7 +7,7 @@
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import type { SettingInForce } from "../../lib/command-line/setting.ts";
+import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import type { Address } from "../../lib/net/address.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { Sample } from "../../protocol/metrics.ts";
@@ -16,8 +16,8 @@ import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { setStoreAside } from "../../storage/sqlite/file/damage.ts";
 import type { DirectoryLock } from "../../storage/sqlite/file/directory-lock.ts";
 import {
+  buildProcessConfigs,
   type ConfiguredCluster,
-  configsOf,
   type Layout,
   type LayoutOptions,
   planLayout,
@@ -47,7 +47,11 @@ import {
 import { lockDataDirectory, waitForEarlierProcesses } from "./data-directory/data-directory-lock.ts";
 import { DiskMonitor, diskSamples, measureDisk } from "./data-directory/disk-usage.ts";
 import { HighestPosition, newHostPosition } from "./data-directory/highest-position.ts";
-import { chooseSocket, removeSupervisorFile, writeSupervisorFile } from "./data-directory/supervisor-file.ts";
+import {
+  chooseSocketPath,
+  removeSupervisorFile,
+  writeSupervisorFile,
+} from "./data-directory/supervisor-file.ts";
 import { HostGroup } from "./hosts/host-group.ts";
 import type { FirstStart, HostSetup } from "./hosts/host-setup.ts";
 import { limitsForOpenFiles, PublicPort } from "./public-port.ts";
@@ -80,7 +84,7 @@ export interface SystemOptions extends LayoutOptions, FileWriters {
    */
   readonly restores: boolean;
   /** The effective settings of this start. They are recorded so that the subcommand `config` can show them. */
-  readonly settings: readonly SettingInForce[];
+  readonly settings: readonly EffectiveSetting[];
   /** Whether `--no-token` was given, which discards the token of an earlier start. */
   readonly forgetsToken: boolean;
   /** Receives the events of the market. `isOwn` is true if the event happened on this host. */
@@ -184,7 +188,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
   const resources = new SystemResources(options, await lockDataDirectory(directory));
   try {
     const plan = await planCluster(options);
-    const outside = plan.host && (await hosts?.outside(plan.host, plan.secret));
+    const outside = plan.host && (await hosts?.resolveInterHostAddress(plan.host, plan.secret));
     const optionsWithAddress = { ...options, outside };
     const layout = await planLayout(optionsWithAddress, plan.ids);
     return await launchMarket({ options: optionsWithAddress, plan, layout, resources }, down);
@@ -200,7 +204,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
 async function planCluster(options: SystemOptions): Promise<ClusterPlan> {
   const { directory, engine, requested, defaultMarket, hosts } = options;
   let found = readCluster(directory, { ...requested, engine });
-  const firstStart = found === undefined ? await hosts?.begin() : undefined;
+  const firstStart = found === undefined ? await hosts?.prepareFirstStart() : undefined;
   if (found === undefined && firstStart?.shared === undefined) {
     if (requested.market === undefined) refuseInterruptedCreation(directory, defaultMarket);
     await options.beforeCreation((requested.market ?? defaultMarket).name, firstStart?.host);
@@ -257,7 +261,7 @@ async function launchMarket(startup: Startup, down: () => Promise<void>): Promis
   const tokenHash = storedTokenHash(directory);
   if (tokenHash !== undefined || options.forgetsToken) await options.hosts?.shareToken(tokenHash);
 
-  supervisor.configure(configsOf(options, layout, cluster, resources.group?.orders));
+  supervisor.configure(buildProcessConfigs(options, layout, cluster, resources.group?.orders));
   if (options.engine !== "course") resumeReplicaChanges(startup, supervisor, cluster);
   return { url, supervisor, cluster, layout, stop: () => resources.stop(), close: () => resources.close() };
 }
@@ -318,7 +322,7 @@ function openControlServer(
   { options, resources }: Startup,
   market: () => ControlledMarket,
 ): Promise<ControlServer> {
-  return ControlServer.open(chooseSocket(options.directory), {
+  return ControlServer.open(chooseSocketPath(options.directory), {
     watched: (level) => {
       market().supervisor.setWatched(level);
       resources.group?.setWatched(level);
@@ -361,9 +365,9 @@ async function openCluster({ options, plan }: Startup, supervisor: Supervisor): 
     (shared !== undefined && host !== undefined
       ? await joinCluster(directory, shared, { orders: ids.length, secret, host }, options)
       : await createCluster(directory, market, { orders: ids.length, secret }, engine, options, external));
-  if (shared !== undefined) supervisor.reached(newHostPosition);
+  if (shared !== undefined) supervisor.recordReachedPosition(newHostPosition);
   if (firstStart?.tokenHash !== undefined) storeTokenHash(directory, firstStart.tokenHash);
-  await hosts?.claim(opened);
+  await hosts?.claimLog(opened);
   return opened;
 }
 

@@ -15,7 +15,7 @@ import { present } from "../../lib/assert.ts";
 import { internalHost } from "../../lib/net/port-blocks.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { ProcessConfig } from "../../protocol/process.ts";
-import { configsOf, type LayoutOptions, planLayout, type RunSettings } from "./children/layout.ts";
+import { buildProcessConfigs, type LayoutOptions, planLayout, type RunSettings } from "./children/layout.ts";
 import type { Supervisor } from "./children/supervisor.ts";
 import { createCluster, type FileWriters, warmUpFolder } from "./data-directory/data-directory.ts";
 import { isDiskSpaceLow, measureDisk } from "./data-directory/disk-usage.ts";
@@ -76,7 +76,7 @@ export async function warmUp(supervisor: Supervisor, given: WarmUpOptions): Prom
 async function runScratchMarket(supervisor: Supervisor, given: WarmUpOptions): Promise<number> {
   const inRole = (role: string) => supervisor.processes.filter((each) => each.role === role);
   const token = randomUUID();
-  const configs = await createScratch(given, inRole("order").length, token);
+  const configs = await createScratchMarket(given, inRole("order").length, token);
   for (const config of configs) {
     const host = present(inRole(config.role)[config.id - 1], "a process for each role");
     const answer = await host.ask("scratch", { config }, responseTimeoutMs);
@@ -97,7 +97,7 @@ async function runScratchMarket(supervisor: Supervisor, given: WarmUpOptions): P
 }
 
 /** Creates the scratch market. Returns the configurations of its processes, in the order in which they start. */
-async function createScratch(
+async function createScratchMarket(
   given: WarmUpOptions,
   orders: number,
   token: string,
@@ -125,7 +125,7 @@ async function createScratch(
     Array.from({ length: orders }, (_, i) => i + 1),
   );
   await Promise.all(layout.plans.map(({ log }) => log.close()));
-  return configsOf(options, layout, { ...cluster, token, bootstrapFile: undefined });
+  return buildProcessConfigs(options, layout, { ...cluster, token, bootstrapFile: undefined });
 }
 
 /**

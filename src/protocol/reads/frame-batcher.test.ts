@@ -25,7 +25,7 @@ test("splitIntoFrames packs all messages into frames in order, and gives an over
 });
 
 /** A fake connection that records its frames and accepts at most `room` of them. */
-function connectionWith(room: number) {
+function fakeConnection(room: number) {
   const frames: (readonly ReadReply[])[] = [];
   const closedBy: (Error | undefined)[] = [];
   const connection: Pick<Connection, "closed" | "send" | "close"> = {
@@ -44,7 +44,7 @@ function connectionWith(room: number) {
   return { frames, closedBy, connection: connection as Connection };
 }
 
-const rows = (correlationId: number, bytes: number): ReadReply => ({
+const rowsReply = (correlationId: number, bytes: number): ReadReply => ({
   kind: "rows",
   correlationId,
   position: position(7),
@@ -53,13 +53,13 @@ const rows = (correlationId: number, bytes: number): ReadReply => ({
 });
 
 test("read replies that are produced in the same event loop turn are sent in one frame", async () => {
-  const { frames, connection } = connectionWith(9);
+  const { frames, connection } = fakeConnection(9);
   const requester = createRequester(connection);
-  requester.reply(rows(1, 3));
+  requester.reply(rowsReply(1, 3));
   requester.reply({ kind: "failed", correlationId: 2, code: "unavailable" });
   assert.equal(frames.length, 0);
   await Promise.resolve();
-  requester.reply(rows(3, 1));
+  requester.reply(rowsReply(3, 1));
   await Promise.resolve();
   assert.deepEqual(
     frames.map((frame) => frame.map(({ correlationId }) => correlationId)),
@@ -68,10 +68,10 @@ test("read replies that are produced in the same event loop turn are sent in one
 });
 
 test("a front-end that does not read its replies is disconnected once the send queue is full", async () => {
-  const { frames, closedBy, connection } = connectionWith(1);
+  const { frames, closedBy, connection } = fakeConnection(1);
   const requester = createRequester(connection);
   for (let correlationId = 1; correlationId <= 3; correlationId++)
-    requester.reply(rows(correlationId, frameBytesMax - 100));
+    requester.reply(rowsReply(correlationId, frameBytesMax - 100));
   await Promise.resolve();
   assert.deepEqual([frames.length, closedBy.length], [1, 1]);
 });

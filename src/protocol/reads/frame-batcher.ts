@@ -1,22 +1,22 @@
 /** Collects the messages of one event loop turn and sends them together, in as few frames as the size limit allows. */
 
 import type { Connection } from "../../lib/net/connection.ts";
-import type { Outgoing } from "../../lib/net/frame.ts";
+import type { OutgoingFrame } from "../../lib/net/frame.ts";
 import { type ReadReply, serviceFrames } from "../service.ts";
 
 /**
  * A new frame is started once the current one reaches this size, because the replies of one event loop turn can exceed
  * the protocol's largest frame.
  */
-const frameBytes = 1024 * 1024;
+const frameBytesTarget = 1024 * 1024;
 /** Upper bound of the encoding overhead of one message in a frame. */
-const overheadBytes = 32;
+const messageOverheadBytes = 32;
 
 /**
  * While a connection has more unsent bytes than this, its list queries are postponed until the peer has read some
  * replies.
  */
-const backlogBytes = 4 * 1024 * 1024;
+const backlogBytesMax = 4 * 1024 * 1024;
 
 /**
  * Splits a list of messages into consecutive groups that each fit into one frame. A message larger than a frame gets a
@@ -29,9 +29,9 @@ export function* splitIntoFrames<T>(
   let start = 0;
   let bytes = 0;
   for (let i = 0; i < list.length; i++) {
-    const size = sizeOf(list[i] as T) + overheadBytes;
+    const size = sizeOf(list[i] as T) + messageOverheadBytes;
     bytes += size;
-    if (bytes <= frameBytes || i === start) continue;
+    if (bytes <= frameBytesTarget || i === start) continue;
     yield list.slice(start, i);
     start = i;
     bytes = size;
@@ -43,18 +43,18 @@ export function* splitIntoFrames<T>(
  * Sends a frame that the peer has requested. If the send queue is full because the peer does not read, the connection
  * is closed. The peer then reconnects, and requests again what it still needs.
  */
-export function sendOrDisconnect<T>(connection: Connection, frame: Outgoing<T>, value: T): void {
+export function sendOrDisconnect<T>(connection: Connection, frame: OutgoingFrame<T>, value: T): void {
   if (connection.closed || connection.send(frame, value)) return;
   connection.close(new Error("the peer does not read its replies"));
 }
 
 export class FrameBatcher<T> {
   readonly #connection: Connection;
-  readonly #frame: Outgoing<readonly T[]>;
+  readonly #frame: OutgoingFrame<readonly T[]>;
   readonly #sizeOf: (message: T) => number;
   #messages: T[] = [];
 
-  constructor(connection: Connection, frame: Outgoing<readonly T[]>, sizeOf: (message: T) => number) {
+  constructor(connection: Connection, frame: OutgoingFrame<readonly T[]>, sizeOf: (message: T) => number) {
     this.#connection = connection;
     this.#frame = frame;
     this.#sizeOf = sizeOf;
@@ -95,7 +95,7 @@ export function createRequester(connection: Connection): Requester {
       return connection.closed;
     },
     get isBacklogged() {
-      return connection.queuedBytes > backlogBytes;
+      return connection.queuedBytes > backlogBytesMax;
     },
   };
 }

@@ -8,10 +8,10 @@ import { helloFrame } from "../hello.ts";
 import { acceptAfterHello } from "./handshake.ts";
 
 const longMs = 60_000;
-const laterFrame = 77;
+const ordinaryFrameKind = 77;
 
 /** Creates an accepted connection with a mocked clock. `seen` records what the connection's handler receives. */
-function accepted(t: TestContext) {
+function acceptTestConnection(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const socket = new Socket();
   t.after(() => socket.destroy());
@@ -24,7 +24,7 @@ function accepted(t: TestContext) {
   return { socket, acceptor, seen };
 }
 
-function hello(cluster: string): ByteReader {
+function encodeHello(cluster: string): ByteReader {
   const body = new ByteWriter(64);
   helloFrame.write(body, { cluster, role: "frontend", name: "frontend-1", id: 1, incarnation: 1 });
   return new ByteReader(body.finish());
@@ -33,7 +33,7 @@ function hello(cluster: string): ByteReader {
 const emptyBody = (): ByteReader => new ByteReader(new Uint8Array());
 
 test("a connection whose peer sends no handshake is closed after five seconds", async (t) => {
-  const { socket } = accepted(t);
+  const { socket } = acceptTestConnection(t);
   t.mock.timers.tick(4_999);
   assert.equal(socket.destroyed, false);
   const closed = once(socket, "close");
@@ -42,18 +42,18 @@ test("a connection whose peer sends no handshake is closed after five seconds", 
 });
 
 test("after the handshake, all frames and the close event go to the chosen handler, and the connection no longer times out", (t) => {
-  const { socket, acceptor, seen } = accepted(t);
-  acceptor.frame(helloFrame.kind, hello("c"));
+  const { socket, acceptor, seen } = acceptTestConnection(t);
+  acceptor.frame(helloFrame.kind, encodeHello("c"));
   t.mock.timers.tick(longMs);
   assert.equal(socket.destroyed, false);
-  acceptor.frame(laterFrame, emptyBody());
+  acceptor.frame(ordinaryFrameKind, emptyBody());
   acceptor.closed();
-  assert.deepEqual(seen, ["frontend-1", `frame ${laterFrame}`, "closed"]);
+  assert.deepEqual(seen, ["frontend-1", `frame ${ordinaryFrameKind}`, "closed"]);
 });
 
 test("a frame that arrives before the handshake is refused, and so is a handshake from another cluster", (t) => {
-  const { acceptor, seen } = accepted(t);
-  assert.throws(() => acceptor.frame(laterFrame, emptyBody()), DecodeError);
-  assert.throws(() => acceptor.frame(helloFrame.kind, hello("d")), DecodeError);
+  const { acceptor, seen } = acceptTestConnection(t);
+  assert.throws(() => acceptor.frame(ordinaryFrameKind, emptyBody()), DecodeError);
+  assert.throws(() => acceptor.frame(helloFrame.kind, encodeHello("d")), DecodeError);
   assert.deepEqual(seen, []);
 });

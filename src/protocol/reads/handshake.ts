@@ -1,7 +1,7 @@
 /** The accepting side of a connection's handshake. The first frame is a hello that identifies the peer. */
 import { DecodeError } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
-import type { Acceptor } from "../../lib/net/listener.ts";
+import type { ConnectionHandler } from "../../lib/net/listener.ts";
 import { type Hello, helloFrame, readHello } from "../hello.ts";
 
 /**
@@ -17,9 +17,9 @@ const helloWithinMs = 5_000;
 export function acceptAfterHello(
   connection: Connection,
   cluster: string,
-  accept: (hello: Hello) => Acceptor,
-): Acceptor {
-  let acceptor: Acceptor | undefined;
+  accept: (hello: Hello) => ConnectionHandler,
+): ConnectionHandler {
+  let acceptor: ConnectionHandler | undefined;
   const deadline = setTimeout(
     () => connection.close(new Error("the peer sent no hello")),
     helloWithinMs,
@@ -33,7 +33,7 @@ export function acceptAfterHello(
       if (kind !== helloFrame.kind)
         throw new DecodeError(`the peer sent a frame of kind ${kind} before the hello`);
       const hello = readHello(body, cluster);
-      connection.identify(hello.name);
+      connection.setPeerName(hello.name);
       acceptor = accept(hello);
       clearTimeout(deadline);
     },

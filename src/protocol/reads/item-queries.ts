@@ -5,7 +5,7 @@ import { itemId } from "../../lib/units.ts";
 import { ItemRanking, type RankedItem } from "../../market/items/item-ranking.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
 import { ItemSearch } from "../../market/items/item-search.ts";
-import { shownRow } from "../../market/items/item-stock.ts";
+import { withComponentStock } from "../../market/items/item-stock.ts";
 import {
   type ItemTable,
   lookUpByCleanName,
@@ -28,12 +28,12 @@ export function queryItems<I extends RankedItem>(
 ): Page | ListTask {
   const table = current();
   const write: WriteRow<I> = (writer, item) =>
-    itemsTable.row.write(writer, shownRow(current().items, rowOf(item)));
+    itemsTable.row.write(writer, withComponentStock(current().items, rowOf(item)));
   switch (query.kind) {
     case "position":
       return emptyPage;
     case "item": {
-      const item = lookUpByCleanName(table, referenceTo(query.item));
+      const item = lookUpByCleanName(table, toItemReference(query.item));
       return item === undefined ? emptyPage : encodeRow(item, write);
     }
     case "sku": {
@@ -49,9 +49,9 @@ export function queryItems<I extends RankedItem>(
       return encodeRows([...found], write);
     }
     case "items":
-      return listTask(current, write, query);
+      return createItemListTask(current, write, query);
     case "ranked-items":
-      return rankingTask(current, write, query);
+      return createRankingTask(current, write, query);
     default:
       return unreachable(query);
   }
@@ -61,7 +61,7 @@ export function queryItems<I extends RankedItem>(
  * Creates a task that lists items by id. Its page shows one consistent state, because all rows are encoded in the event
  * loop turn in which the search ends.
  */
-function listTask<I extends NamedItem>(
+function createItemListTask<I extends NamedItem>(
   current: () => ItemTable<I>,
   write: WriteRow<I>,
   query: Extract<ItemQuery, { kind: "items" }>,
@@ -80,7 +80,7 @@ function listTask<I extends NamedItem>(
  * Creates a task that lists items sorted by name, stock or sales. Unlike a list by id, its page may show items as they
  * were at different moments.
  */
-function rankingTask<I extends RankedItem>(
+function createRankingTask<I extends RankedItem>(
   current: () => ItemTable<I>,
   write: WriteRow<I>,
   { afterValue, afterId, ...query }: Extract<ItemQuery, { kind: "ranked-items" }>,
@@ -100,6 +100,6 @@ function rankingTask<I extends RankedItem>(
   };
 }
 
-function referenceTo(item: string | number): ItemReference {
+function toItemReference(item: string | number): ItemReference {
   return typeof item === "string" ? { kind: "name", name: item } : { kind: "id", id: itemId(item) };
 }

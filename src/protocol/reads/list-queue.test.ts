@@ -5,7 +5,7 @@ import { orderTimes } from "../request-deadlines.ts";
 import type { ReadReply } from "../service.ts";
 import { answerReads, type ReadHost } from "./answer-reads.ts";
 import type { Requester } from "./frame-batcher.ts";
-import { ListQueue, type ListTask, listsMax } from "./list-queue.ts";
+import { ListQueue, type ListTask, queuedListsMax } from "./list-queue.ts";
 import { emptyPage, encodeRow } from "./pages.ts";
 import type { Query } from "./read-request.ts";
 
@@ -16,7 +16,7 @@ const pauseMs = 6;
  * Creates a `ListQueue` with a fake clock. `takes` makes a task that advances the clock by its stated duration, and
  * `pass` advances the clock directly.
  */
-function queueAt(t: TestContext) {
+function createTestQueue(t: TestContext) {
   t.mock.timers.enable({ apis: ["setImmediate", "setTimeout"] });
   let nowMs = 0;
   const lists = new ListQueue({ sliceMs, pauseMs, now: () => nowMs });
@@ -57,19 +57,19 @@ class FakeRequester implements Requester {
   }
 }
 
-let at = 7;
-const now = (): Position => position(at);
+let appliedPosition = 7;
+const currentPosition = (): Position => position(appliedPosition);
 
 test("list queries run in time slices with pauses in between, and a long query yields to the others", (t) => {
-  const { lists, pieces, takes, pass } = queueAt(t);
+  const { lists, pieces, takes, pass } = createTestQueue(t);
   const requester = new FakeRequester();
   const works = [takes("short", 1), takes("long", 6), takes("last", 1)];
   for (const [correlationId, task] of works.entries())
-    lists.add({ requester, correlationId, receivedMs: 0, task, position: now });
+    lists.add({ requester, correlationId, receivedMs: 0, task, position: currentPosition });
   assert.deepEqual(pieces, []);
   pass(0);
   assert.deepEqual(pieces, ["short", "long pauses"]);
-  at = 8;
+  appliedPosition = 8;
   pass(pauseMs - 1);
   assert.equal(pieces.length, 2);
   pass(1);
@@ -78,20 +78,20 @@ test("list queries run in time slices with pauses in between, and a long query y
 });
 
 test("a full queue refuses a list query at once, and closing the queue refuses all queued queries", (t) => {
-  const { lists, pieces, takes, pass } = queueAt(t);
+  const { lists, pieces, takes, pass } = createTestQueue(t);
   const requester = new FakeRequester();
   const add = (correlationId: number): void =>
-    lists.add({ requester, correlationId, receivedMs: 0, task: takes("one", 1), position: now });
-  for (let correlationId = 1; correlationId <= listsMax; correlationId++) add(correlationId);
+    lists.add({ requester, correlationId, receivedMs: 0, task: takes("one", 1), position: currentPosition });
+  for (let correlationId = 1; correlationId <= queuedListsMax; correlationId++) add(correlationId);
   assert.deepEqual(requester.answers, []);
   add(0);
   assert.deepEqual(requester.answers, ["0 unavailable"]);
   assert.deepEqual(
     lists.samples.map(({ value }) => value),
-    [listsMax, 1],
+    [queuedListsMax, 1],
   );
   lists.close();
-  assert.equal(requester.answers.length, listsMax + 1);
+  assert.equal(requester.answers.length, queuedListsMax + 1);
   add(-1);
   assert.equal(requester.answers.at(-1), "-1 unavailable");
   pass(pauseMs);
@@ -99,7 +99,7 @@ test("a full queue refuses a list query at once, and closing the queue refuses a
 });
 
 test("a queued list query is not started if its requester has disconnected or its deadline has passed", (t) => {
-  const { lists, pieces, takes, pass } = queueAt(t);
+  const { lists, pieces, takes, pass } = createTestQueue(t);
   const gone = new FakeRequester();
   const late = new FakeRequester();
   const requester = new FakeRequester();
@@ -109,10 +109,22 @@ test("a queued list query is not started if its requester has disconnected or it
     correlationId: 1,
     receivedMs: 1,
     task: takes("of one who left", 1),
-    position: now,
+    position: currentPosition,
   });
-  lists.add({ requester: late, correlationId: 2, receivedMs: 0, task: takes("too late", 1), position: now });
-  lists.add({ requester, correlationId: 3, receivedMs: 1, task: takes("wanted", 1), position: now });
+  lists.add({
+    requester: late,
+    correlationId: 2,
+    receivedMs: 0,
+    task: takes("too late", 1),
+    position: currentPosition,
+  });
+  lists.add({
+    requester,
+    correlationId: 3,
+    receivedMs: 1,
+    task: takes("wanted", 1),
+    position: currentPosition,
+  });
   gone.isDisconnected = true;
   pass(0);
   assert.deepEqual(pieces, ["wanted"]);
@@ -120,16 +132,22 @@ test("a queued list query is not started if its requester has disconnected or it
 });
 
 test("the list queries of a requester with unread replies are postponed, while other requesters are served", (t) => {
-  const { lists, pieces, takes, pass } = queueAt(t);
+  const { lists, pieces, takes, pass } = createTestQueue(t);
   const behind = new FakeRequester();
   behind.isBacklogged = true;
-  lists.add({ requester: behind, correlationId: 1, receivedMs: 0, task: takes("first", 1), position: now });
+  lists.add({
+    requester: behind,
+    correlationId: 1,
+    receivedMs: 0,
+    task: takes("first", 1),
+    position: currentPosition,
+  });
   lists.add({
     requester: new FakeRequester(),
     correlationId: 2,
     receivedMs: 0,
     task: takes("second", 1),
-    position: now,
+    position: currentPosition,
   });
   pass(0);
   pass(100);
@@ -140,7 +158,7 @@ test("the list queries of a requester with unread replies are postponed, while o
 });
 
 test("item lookups and position queries are answered at once, without waiting behind queued list queries", (t) => {
-  const { lists, takes, pass } = queueAt(t);
+  const { lists, takes, pass } = createTestQueue(t);
   const requester = new FakeRequester();
   const host: ReadHost = {
     applied: { position: position(3), whenPosition: () => Promise.resolve() },

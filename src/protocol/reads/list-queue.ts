@@ -35,17 +35,17 @@ export interface ListQueueOptions {
 }
 
 /** Maximum number of queued list queries. Further ones are refused. */
-export const listsMax = 1_000;
+export const queuedListsMax = 1_000;
 /** How soon the queue checks again if all queued queries belong to requesters with a backlog of unread replies. */
 const backlogRetryMs = 10;
 
 export class ListQueue {
   readonly #options: ListQueueOptions;
   readonly #now: () => number;
-  #waiting: QueuedList[] = [];
-  #refused = 0;
-  #scheduled = false;
-  #closed = false;
+  #queue: QueuedList[] = [];
+  #refusedCount = 0;
+  #isSliceScheduled = false;
+  #isClosed = false;
 
   constructor(options: ListQueueOptions) {
     this.#options = options;
@@ -54,8 +54,8 @@ export class ListQueue {
 
   get samples(): readonly Sample[] {
     return [
-      { name: "bazaar_lists_waiting", value: this.#waiting.length },
-      { name: "bazaar_lists_refused_total", value: this.#refused },
+      { name: "bazaar_lists_waiting", value: this.#queue.length },
+      { name: "bazaar_lists_refused_total", value: this.#refusedCount },
     ];
   }
 
@@ -63,27 +63,27 @@ export class ListQueue {
    * Queues a list query, to be answered in a later turn of the event loop. A full queue answers `unavailable` at once.
    */
   add(list: QueuedList): void {
-    if (this.#closed || this.#waiting.length >= listsMax) {
+    if (this.#isClosed || this.#queue.length >= queuedListsMax) {
       this.#refuse(list);
       return;
     }
-    this.#waiting.push(list);
+    this.#queue.push(list);
     this.#schedule(0);
   }
 
   /** Closes the queue, and answers every queued query with `unavailable`. */
   close(): void {
-    this.#closed = true;
-    const waiting = this.#waiting;
-    this.#waiting = [];
+    this.#isClosed = true;
+    const waiting = this.#queue;
+    this.#queue = [];
     for (const list of waiting) this.#refuse(list);
   }
 
   #schedule(afterMs: number): void {
-    if (this.#scheduled || this.#waiting.length === 0) return;
-    this.#scheduled = true;
+    if (this.#isSliceScheduled || this.#queue.length === 0) return;
+    this.#isSliceScheduled = true;
     const run = (): void => {
-      this.#scheduled = false;
+      this.#isSliceScheduled = false;
       this.#schedule(this.#runSlice());
     };
     if (afterMs === 0) setImmediate(run);
@@ -96,19 +96,19 @@ export class ListQueue {
     const isTimeUp = (): boolean => this.#now() - startedMs >= this.#options.sliceMs;
     this.#dropAbandoned(startedMs);
     do {
-      const next = this.#waiting.findIndex(({ requester }) => !requester.isBacklogged);
-      const list = this.#waiting[next];
+      const next = this.#queue.findIndex(({ requester }) => !requester.isBacklogged);
+      const list = this.#queue[next];
       if (list === undefined) return backlogRetryMs;
       const page = list.task(isTimeUp);
-      this.#waiting.splice(next, 1);
+      this.#queue.splice(next, 1);
       if (page === undefined) {
         // A list that needs more than one slice goes to the back of the queue.
-        this.#waiting.push(list);
+        this.#queue.push(list);
         break;
       }
       const { correlationId, requester } = list;
       requester.reply({ kind: "rows", correlationId, position: list.position(), ...page });
-    } while (this.#waiting.length > 0 && !isTimeUp());
+    } while (this.#queue.length > 0 && !isTimeUp());
     return this.#options.pauseMs;
   }
 
@@ -117,7 +117,7 @@ export class ListQueue {
    * lost.
    */
   #dropAbandoned(nowMs: number): void {
-    this.#waiting = this.#waiting.filter((list) => {
+    this.#queue = this.#queue.filter((list) => {
       if (list.requester.isDisconnected) return false;
       if (nowMs - list.receivedMs < orderTimes.readDeadlineMs) return true;
       this.#refuse(list);
@@ -126,7 +126,7 @@ export class ListQueue {
   }
 
   #refuse({ requester, correlationId }: QueuedList): void {
-    this.#refused++;
+    this.#refusedCount++;
     requester.reply({ kind: "failed", correlationId, code: "unavailable" });
   }
 }

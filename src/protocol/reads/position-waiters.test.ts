@@ -9,7 +9,7 @@ import { PositionWaiters } from "./position-waiters.ts";
  * Creates `PositionWaiters` at position `at`, with a clock that the test advances. `became` records how each wait
  * ended.
  */
-function waitersAt(t: TestContext, at: number) {
+function createTestWaiters(t: TestContext, at: number) {
   t.mock.timers.enable({ apis: ["setInterval"] });
   let nowMs = 0;
   const waiters = new PositionWaiters(position(at), () => nowMs);
@@ -30,7 +30,7 @@ function waitersAt(t: TestContext, at: number) {
 }
 
 test("a wait for a log position resolves when that position is reached or passed, and not before", async (t) => {
-  const { waiters, became, wait, pass } = waitersAt(t, 5);
+  const { waiters, became, wait, pass } = createTestWaiters(t, 5);
   for (const until of [9, 5, 7, 8]) wait(until);
   await pass(0);
   assert.deepEqual(became, ["reached 5"]);
@@ -47,7 +47,7 @@ test("a wait for a log position resolves when that position is reached or passed
 });
 
 test("a wait for a log position fails as unavailable at its deadline, while waits that began later continue", async (t) => {
-  const { waiters, became, wait, pass } = waitersAt(t, 0);
+  const { waiters, became, wait, pass } = createTestWaiters(t, 0);
   wait(1);
   await pass(orderTimes.readDeadlineMs - 100);
   wait(2);
@@ -60,7 +60,7 @@ test("a wait for a log position fails as unavailable at its deadline, while wait
 });
 
 test("with 10,000 waits pending, a further wait for a position is rejected, and closing rejects all pending waits", async (t) => {
-  const { waiters, became, wait, pass } = waitersAt(t, 0);
+  const { waiters, became, wait, pass } = createTestWaiters(t, 0);
   for (let i = 0; i < 10_000; i++) wait(1);
   wait(2);
   await pass(0);

@@ -17,7 +17,7 @@ interface Waiter {
 /** Maximum number of requests that may wait for a log position. Further ones are refused. */
 const waitersMax = 10_000;
 /** The interval at which waiting requests are checked for expired deadlines. */
-const sweepMs = 50;
+const expiryCheckEveryMs = 50;
 
 export class PositionWaiters {
   /** Called whenever a request begins to wait for a log position. */
@@ -31,8 +31,8 @@ export class PositionWaiters {
    * `#waiters`.
    */
   #lowestTarget = Number.POSITIVE_INFINITY;
-  #sweep: NodeJS.Timeout | undefined;
-  #closed = false;
+  #expiryTimer: NodeJS.Timeout | undefined;
+  #isClosed = false;
 
   constructor(position: Position, now: () => number = () => performance.now()) {
     this.#position = position;
@@ -68,7 +68,7 @@ export class PositionWaiters {
    */
   whenPosition(position: Position): Promise<void> {
     if (position <= this.#position) return Promise.resolve();
-    if (this.#closed) return Promise.reject(stoppingFailure());
+    if (this.#isClosed) return Promise.reject(stoppingFailure());
     if (this.#waiters.length >= waitersMax) {
       return Promise.reject(
         new OperatingFailure("unavailable", "Too many reads are waiting for this process to catch up."),
@@ -78,20 +78,20 @@ export class PositionWaiters {
     const deadlineMs = this.#now() + orderTimes.readDeadlineMs;
     this.#waiters.push({ target: position, deadlineMs, resolve, reject });
     this.#lowestTarget = Math.min(this.#lowestTarget, position);
-    this.#sweep ??= setInterval(() => this.#expire(), sweepMs);
+    this.#expiryTimer ??= setInterval(() => this.#rejectExpired(), expiryCheckEveryMs);
     this.onWait?.(position);
     return promise;
   }
 
   /** Rejects every waiting request with `unavailable`, because no further position will be reached. */
   close(): void {
-    this.#closed = true;
+    this.#isClosed = true;
     const waiters = this.#waiters;
     this.#setWaiters([]);
     for (const { reject } of waiters) reject(stoppingFailure());
   }
 
-  #expire(): void {
+  #rejectExpired(): void {
     const now = this.#now();
     const firstAlive = this.#waiters.findIndex(({ deadlineMs }) => deadlineMs > now);
     const due = firstAlive === -1 ? this.#waiters : this.#waiters.slice(0, firstAlive);
@@ -106,8 +106,8 @@ export class PositionWaiters {
     this.#waiters = waiters;
     this.#lowestTarget = waiters.reduce((low, { target }) => Math.min(low, target), Number.POSITIVE_INFINITY);
     if (waiters.length > 0) return;
-    clearInterval(this.#sweep);
-    this.#sweep = undefined;
+    clearInterval(this.#expiryTimer);
+    this.#expiryTimer = undefined;
   }
 }
 

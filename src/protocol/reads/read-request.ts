@@ -49,7 +49,7 @@ const itemById = member("kind", "item", 1, { item: varint() });
  * Item filters that later versions added. `product` needs rules version 7. `isPublic`, which leaves out hidden items,
  * needs rules version 9.
  */
-const laterFilters = { product: optional(1, string), isPublic: optional(2, constant(true)) };
+const newerItemFilters = { product: optional(1, string), isPublic: optional(2, constant(true)) };
 
 /** The queries about items, which both replicas and catalogs answer. */
 const itemQueries = [
@@ -65,7 +65,7 @@ const itemQueries = [
   extendedMember(
     member("kind", "items", 2, { topic: optionalText, q: optionalText, after: varint(), limit: varint() }),
     50,
-    laterFilters,
+    newerItemFilters,
   ),
   /** Looks up the item with this sku. Needs rules version 2. */
   member("kind", "sku", 6, { sku: string }),
@@ -84,7 +84,7 @@ const itemQueries = [
       limit: varint(),
     }),
     51,
-    laterFilters,
+    newerItemFilters,
   ),
 ] as const;
 export type ItemQuery = OneOf<typeof itemQueries>;
@@ -92,7 +92,7 @@ export type ItemQuery = OneOf<typeof itemQueries>;
 const itemQueryKinds: ReadonlySet<string> = new Set(itemQueries.map(({ name }) => name));
 export const isItemQuery = (query: Query): query is ItemQuery => itemQueryKinds.has(query.kind);
 
-const orderFilter = {
+const orderFilterFields = {
   item: optionalText,
   customer: optionalText,
   reference: optionalText,
@@ -106,27 +106,27 @@ const orderFilter = {
  */
 const withinMs = varint();
 /** Filters orders by time, in Unix milliseconds, and by status. Needs rules version 4. */
-const time = record("conditions", {
+const timeFilter = record("conditions", {
   since: optionalCount,
   until: optionalCount,
   status: optionalWithMarker(choice(["filled", "cancelled"])),
 });
 
 /** Filters orders by search text and by shipping status. Needs rules version 9. */
-const search = record("a search", {
+const searchFilter = record("a search", {
   q: optionalText,
   fulfillment: optionalWithMarker(list(choice(fulfillmentStates), 1)),
 });
 
 /** Selects the orders that took units of an item, directly or through a bundle. Needs rules version 10. */
-const uses = record("a used item", { item: string, shippingMissed: optional(1, constant(true)) });
+const usedItemFilter = record("a used item", { item: string, shippingMissed: optional(1, constant(true)) });
 
-const originalOrdersQuery = member("kind", "orders", 4, orderFilter);
+const originalOrdersQuery = member("kind", "orders", 4, orderFilterFields);
 type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   readonly withinMs?: number;
-  readonly time?: Described<typeof time>;
-  readonly search?: Described<typeof search>;
-  readonly uses?: Described<typeof uses>;
+  readonly time?: Described<typeof timeFilter>;
+  readonly search?: Described<typeof searchFilter>;
+  readonly uses?: Described<typeof usedItemFilter>;
 };
 
 /**
@@ -135,15 +135,20 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
  */
 const orderListEncodings = [
   originalOrdersQuery,
-  member("kind", "orders", 7, { withinMs, ...orderFilter }),
-  member("kind", "orders", 13, { time, withinMs, ...orderFilter }),
-  member("kind", "orders", 240, { search, time: optionalWithMarker(time), withinMs, ...orderFilter }),
-  member("kind", "orders", 251, {
-    uses,
-    search: optionalWithMarker(search),
-    time: optionalWithMarker(time),
+  member("kind", "orders", 7, { withinMs, ...orderFilterFields }),
+  member("kind", "orders", 13, { time: timeFilter, withinMs, ...orderFilterFields }),
+  member("kind", "orders", 240, {
+    search: searchFilter,
+    time: optionalWithMarker(timeFilter),
     withinMs,
-    ...orderFilter,
+    ...orderFilterFields,
+  }),
+  member("kind", "orders", 251, {
+    uses: usedItemFilter,
+    search: optionalWithMarker(searchFilter),
+    time: optionalWithMarker(timeFilter),
+    withinMs,
+    ...orderFilterFields,
   }),
 ].map((form) => ({ ...form, name: `${form.code}` })) as readonly Member<OrdersQuery>[];
 
@@ -183,7 +188,7 @@ const storeQueries = [
 
 export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | FeatureQuery;
 
-function encodingNameOf(query: Query): string {
+function queryEncodingName(query: Query): string {
   if (query.kind !== "orders") return query.kind;
   if (query.uses !== undefined) return "251";
   if (query.search !== undefined) return "240";
@@ -193,7 +198,7 @@ function encodingNameOf(query: Query): string {
 const readRequest = record("a read request", {
   correlationId: varint(),
   freshness: union("a freshness", kindOf, freshnessKinds),
-  query: union("a query", encodingNameOf, [
+  query: union("a query", queryEncodingName, [
     ...itemQueries,
     ...orderListEncodings,
     ...storeQueries,

@@ -1,19 +1,19 @@
 import { replicaId } from "../../lib/units.ts";
-import { describeLog } from "../log/conformance.test-support.ts";
+import { describeLogConformance } from "../log/conformance.test-support.ts";
 import { MemberGroup } from "./member.test-support.ts";
 
-const ids = [1, 2, 3].map(replicaId);
+const replicaIds = [1, 2, 3].map(replicaId);
 
-describeLog("the embedded log", async () => {
-  const group = await MemberGroup.bootstrap(ids);
+describeLogConformance("the embedded log", async () => {
+  const group = await MemberGroup.bootstrap(replicaIds);
   return {
     members: () => group.logs,
     leader: () => group.leader,
     crash: async (member) => {
-      for (const id of ids) if (group.logOf(id) === member) await group.stop(id);
+      for (const id of replicaIds) if (group.logOf(id) === member) await group.stop(id);
     },
     restart: async () => {
-      for (const id of ids) if (group.logOf(id) === undefined) await group.start(id);
+      for (const id of replicaIds) if (group.logOf(id) === undefined) await group.start(id);
     },
     close: () => group.close(),
   };

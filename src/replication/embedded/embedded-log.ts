@@ -9,7 +9,7 @@
 import { assert, present, unreachable } from "../../lib/assert.ts";
 import { ignoreOperatingFailure, OperatingFailure } from "../../lib/failure.ts";
 import type { Connection } from "../../lib/net/connection.ts";
-import type { Acceptor } from "../../lib/net/listener.ts";
+import type { ConnectionHandler } from "../../lib/net/listener.ts";
 import { RestingTimer } from "../../lib/net/resting-timer.ts";
 import { type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
 import type { Hello } from "../../protocol/hello.ts";
@@ -20,17 +20,17 @@ import { leaseTimes } from "../raft/lease-times.ts";
 import { logLimits } from "../raft/log-limits.ts";
 import { type LogBase, LogView } from "../raft/log-view.ts";
 import { bootstrapMembership, type Membership } from "../raft/membership.ts";
-import { type ChangeRefusal, changeRefusal } from "../raft/membership-changes.ts";
+import { type ChangeRefusal, findChangeRefusal } from "../raft/membership-changes.ts";
 import type { Message } from "../raft/message.ts";
 import { mayHaveLostEntries } from "../raft/quorum.ts";
 import { createRaft, majorityHasDiskSpace, mayAppend, type Raft } from "../raft/raft.ts";
 import { raftTimes } from "../raft/raft-times.ts";
 import { step } from "../raft/step.ts";
-import { tickRestMs } from "../raft/tick-rest.ts";
+import { allowedTickSleepMs } from "../raft/tick-rest.ts";
 import { LogDirectory } from "../wal/log-directory.ts";
 import { type WalStats, WriteAheadLog } from "../wal/write-ahead-log.ts";
 import type { EmbeddedEvent, EmbeddedLogOptions, MemberChange } from "./embedded-log-options.ts";
-import { addressText, Peers, peersToDial, type ReplicaAddress } from "./peers.ts";
+import { formatAddress, Peers, peersToDial, type ReplicaAddress } from "./peers.ts";
 import { RaftStorage } from "./raft-storage.ts";
 import { Reader } from "./reader.ts";
 import { SpareFollowers } from "./spare-followers.ts";
@@ -46,33 +46,33 @@ export class EmbeddedLog implements ReplicatedLog {
     send: (message) => this.#peers.send(message),
   });
   #knownReplicas: readonly ReplicaAddress[];
-  readonly #ticker: RestingTimer;
+  readonly #tickTimer: RestingTimer;
   /** When the sleeping timer will next tick, in milliseconds of the Raft core's clock. */
   #tickDueAt = 0;
-  readonly #clockOffset = performance.now();
+  readonly #clockStartMs = performance.now();
 
   readonly #storage: RaftStorage;
   readonly #pendingAppends = new PendingAppends();
   readonly #reader: Reader;
-  readonly #barriers = new Map<number, PromiseWithResolvers<LogIndex>>();
-  #lastBarrier = 0;
+  readonly #pendingBarriers = new Map<number, PromiseWithResolvers<LogIndex>>();
+  #lastBarrierId = 0;
   /** The commit index in the latest message sent to each follower, keyed by replica id. */
-  readonly #sentCommits = new Map<number, number>();
+  readonly #sentCommitIndexes = new Map<number, number>();
 
   #leadership: Leadership;
   #leadershipListener: (leadership: Leadership) => void = () => {};
-  #recallListener: () => void = () => {};
-  #storedListener: (member: ReplicaId, through: LogIndex) => void = () => {};
+  #leaseRecallListener: () => void = () => {};
+  #entriesStoredListener: (member: ReplicaId, through: LogIndex) => void = () => {};
   #lastRoleEvent: Extract<EmbeddedEvent, { kind: "role-changed" }> | undefined;
   /** Passes the duration of a new lease from the core's `lease-granted` effect to `leases.grant`. */
-  #grantedMs: number | undefined;
-  #oncePersisted: PromiseWithResolvers<void> = Promise.withResolvers();
-  readonly #ended: PromiseWithResolvers<void> = Promise.withResolvers();
+  #grantedLeaseMs: number | undefined;
+  #nextPersisted: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly #whenClosed: PromiseWithResolvers<void> = Promise.withResolvers();
   #compacting = false;
   /** Whether the disk that holds this replica's store has free space. */
-  #readerHasRoom = true;
+  #storeHasDiskSpace = true;
   /** Set when the log's disk is full, and entries from the leader no longer fit into its emergency reserve either. */
-  #reserveExhausted = false;
+  #isDiskReserveExhausted = false;
   #closed = false;
 
   private constructor(
@@ -97,9 +97,9 @@ export class EmbeddedLog implements ReplicatedLog {
       step: (input) => {
         this.#step(input);
         if (input.kind !== "persisted") return;
-        if (this.#raft.role === "leader") this.#storedListener(id, this.#raft.durable);
-        this.#oncePersisted.resolve();
-        this.#oncePersisted = Promise.withResolvers();
+        if (this.#raft.role === "leader") this.#entriesStoredListener(id, this.#raft.durable);
+        this.#nextPersisted.resolve();
+        this.#nextPersisted = Promise.withResolvers();
       },
       onEvent: options.onEvent,
       onFatal: options.onFatal,
@@ -117,10 +117,10 @@ export class EmbeddedLog implements ReplicatedLog {
       lost: (peer) => options.onEvent({ kind: "peer-lost", peer }),
       gone: (peer) => this.#step({ kind: "peer-gone", peer }),
     });
-    this.#ticker = new RestingTimer(raftTimes.tickMs, {
+    this.#tickTimer = new RestingTimer(raftTimes.tickMs, {
       tick: () => this.#tick(),
       restMs: () => {
-        const restMs = tickRestMs(this.#raft);
+        const restMs = allowedTickSleepMs(this.#raft);
         this.#tickDueAt = this.#raft.now + restMs;
         return restMs;
       },
@@ -216,7 +216,7 @@ export class EmbeddedLog implements ReplicatedLog {
 
   /** Whether there is disk space for entries, both for the log and for the store. */
   get hasRoom(): boolean {
-    return this.#wal.hasRoom && this.#readerHasRoom;
+    return this.#wal.hasRoom && this.#storeHasDiskSpace;
   }
 
   /**
@@ -237,7 +237,7 @@ export class EmbeddedLog implements ReplicatedLog {
    * entries only until its reserved disk space is used up.
    */
   setReaderHasRoom(room: boolean): void {
-    this.#readerHasRoom = room;
+    this.#storeHasDiskSpace = room;
     this.#updateDiskSpace();
   }
 
@@ -263,9 +263,9 @@ export class EmbeddedLog implements ReplicatedLog {
   /** Begin a membership change. Returns the reason if it is refused. */
   changeMembers(change: MemberChange): ChangeRefusal | undefined {
     const { kind, id } = change;
-    const whole = kind === "add" ? { kind, id, address: addressText(change) } : { kind, id };
+    const whole = kind === "add" ? { kind, id, address: formatAddress(change) } : { kind, id };
     if (this.#closed) return "not-leading";
-    const refusal = changeRefusal(this.#raft, whole);
+    const refusal = findChangeRefusal(this.#raft, whole);
     // Pass the change to the Raft core even if it is refused: a leader that is asked to remove itself reacts by
     // transferring leadership.
     this.#step({ kind: "change-membership", change: whole });
@@ -296,7 +296,7 @@ export class EmbeddedLog implements ReplicatedLog {
     const followers = [...(leaderState?.progress.keys() ?? [])];
     // Request a read barrier only to trigger a heartbeat, which carries the commit index. Concurrent barriers share one
     // heartbeat.
-    if (followers.some((id) => this.#sentCommits.get(id) !== commit))
+    if (followers.some((id) => this.#sentCommitIndexes.get(id) !== commit))
       this.barrier().catch(ignoreOperatingFailure);
   }
 
@@ -306,14 +306,14 @@ export class EmbeddedLog implements ReplicatedLog {
 
   readonly leases: Leases = {
     grant: (holder, fresh) => {
-      this.#grantedMs = undefined;
+      this.#grantedLeaseMs = undefined;
       this.#step({ kind: "lease", holder, fresh });
-      return this.#grantedMs;
+      return this.#grantedLeaseMs;
     },
     acknowledge: (holder, through) => this.#step({ kind: "lease-acknowledged", holder, through }),
     end: (holder) => this.#step({ kind: "lease-ended", holder }),
     onRecall: (listener) => {
-      this.#recallListener = listener;
+      this.#leaseRecallListener = listener;
     },
   };
 
@@ -322,13 +322,13 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   onStored(listener: (member: ReplicaId, through: LogIndex) => void): void {
-    this.#storedListener = listener;
+    this.#entriesStoredListener = listener;
   }
 
   /**
    * Accepts a connection from another replica. `hello` is the handshake frame in which that replica identified itself.
    */
-  accept(hello: Hello, connection: Connection): Acceptor {
+  accept(hello: Hello, connection: Connection): ConnectionHandler {
     return this.#peers.accept(hello, connection);
   }
 
@@ -364,8 +364,8 @@ export class EmbeddedLog implements ReplicatedLog {
   barrier(): Promise<LogIndex> {
     if (this.#closed) return Promise.reject(notLeaderFailure());
     const barrier = Promise.withResolvers<LogIndex>();
-    const id = ++this.#lastBarrier;
-    this.#barriers.set(id, barrier);
+    const id = ++this.#lastBarrierId;
+    this.#pendingBarriers.set(id, barrier);
     this.#step({ kind: "read", id });
     return barrier.promise;
   }
@@ -379,14 +379,14 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   async restore(index: LogIndex, term: Term): Promise<void> {
-    await this.#reader.settled();
+    await this.#reader.waitForBehindMarkWrite();
     this.#step({ kind: "restored", base: { index, term } });
-    this.#reader.restored(index);
-    await Promise.race([this.#storage.resetCompleted, this.#ended.promise]);
+    this.#reader.recordSnapshotInstalled(index);
+    await Promise.race([this.#storage.resetCompleted, this.#whenClosed.promise]);
     // Wait until the log durably reaches the snapshot's index. A crash before that would leave a store that is ahead of
     // the log.
-    while (this.#raft.durable < index && !this.#closed) await this.#oncePersisted.promise;
-    await this.#reader.catchUp();
+    while (this.#raft.durable < index && !this.#closed) await this.#nextPersisted.promise;
+    await this.#reader.resumeAfterSnapshot();
   }
 
   compact(through: LogIndex): void {
@@ -407,19 +407,19 @@ export class EmbeddedLog implements ReplicatedLog {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    this.#ticker.close();
+    this.#tickTimer.close();
     this.#spareFollowers.close();
     this.#peers.close();
-    for (const barrier of this.#barriers.values()) barrier.reject(notLeaderFailure());
-    this.#barriers.clear();
+    for (const barrier of this.#pendingBarriers.values()) barrier.reject(notLeaderFailure());
+    this.#pendingBarriers.clear();
     this.#reader.close();
-    this.#oncePersisted.resolve();
-    this.#ended.resolve();
+    this.#nextPersisted.resolve();
+    this.#whenClosed.resolve();
     await this.#storage.close();
   }
 
   #now(): number {
-    return performance.now() - this.#clockOffset;
+    return performance.now() - this.#clockStartMs;
   }
 
   #tick(): void {
@@ -437,17 +437,17 @@ export class EmbeddedLog implements ReplicatedLog {
     let leadershipChanged = false;
     for (const effect of step(this.#raft, this.#now(), input)) {
       if (effect.kind === "leadership") leadershipChanged = true;
-      else this.#perform(effect);
+      else this.#performEffect(effect);
     }
     if (
-      this.#ticker.isResting &&
-      this.#raft.now + tickRestMs(this.#raft) + raftTimes.tickMs < this.#tickDueAt
+      this.#tickTimer.isResting &&
+      this.#raft.now + allowedTickSleepMs(this.#raft) + raftTimes.tickMs < this.#tickDueAt
     )
-      this.#ticker.wake();
+      this.#tickTimer.wake();
     if (leadershipChanged) this.#announceLeadership();
   }
 
-  #perform(effect: Exclude<Effect, { kind: "leadership" }>): void {
+  #performEffect(effect: Exclude<Effect, { kind: "leadership" }>): void {
     switch (effect.kind) {
       case "persist":
       case "fetch":
@@ -459,25 +459,25 @@ export class EmbeddedLog implements ReplicatedLog {
         this.#pendingAppends.forgetFrom(effect.base.index);
         return this.#storage.perform(effect);
       case "send":
-        if ("commit" in effect.message) this.#sentCommits.set(effect.message.to, effect.message.commit);
+        if ("commit" in effect.message) this.#sentCommitIndexes.set(effect.message.to, effect.message.commit);
         return this.#spareFollowers.send(effect.message);
       case "deliver":
         return this.#reader.wake();
       case "behind":
-        this.#reader.fallBehind(effect.through).catch(this.#options.onFatal);
+        this.#reader.markSnapshotNeeded(effect.through).catch(this.#options.onFatal);
         return;
       case "lease-granted":
-        this.#grantedMs = effect.remainingMs;
+        this.#grantedLeaseMs = effect.remainingMs;
         return;
       case "lease-refused":
         return;
       case "leases-recalled":
-        return this.#recallListener();
+        return this.#leaseRecallListener();
       case "read-ready":
-        for (const id of effect.ids) this.#takeBarrier(id).resolve(effect.index);
+        for (const id of effect.ids) this.#takePendingBarrier(id).resolve(effect.index);
         return;
       case "read-refused":
-        for (const id of effect.ids) this.#takeBarrier(id).reject(notLeaderFailure());
+        for (const id of effect.ids) this.#takePendingBarrier(id).reject(notLeaderFailure());
         return;
       case "truncated":
         this.#pendingAppends.forgetFrom(effect.from);
@@ -497,8 +497,8 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   #updateDiskSpace(): void {
-    if (this.#wal.hasRoom) this.#reserveExhausted = false;
-    const diskSpace = this.hasRoom ? "available" : this.#reserveExhausted ? "full" : "reserve";
+    if (this.#wal.hasRoom) this.#isDiskReserveExhausted = false;
+    const diskSpace = this.hasRoom ? "available" : this.#isDiskReserveExhausted ? "full" : "reserve";
     if (diskSpace !== this.#raft.diskSpace) this.#step({ kind: "disk-space", diskSpace });
   }
 
@@ -507,21 +507,21 @@ export class EmbeddedLog implements ReplicatedLog {
    * is used up, because committing them may let the replicas free space.
    */
   #receive(message: Message): void {
-    if (message.kind === "append" && !this.#wal.hasRoom && !this.#reserveExhausted) {
+    if (message.kind === "append" && !this.#wal.hasRoom && !this.#isDiskReserveExhausted) {
       let bytes = 0;
       for (const { payload } of message.entries) bytes += payload.length + logLimits.entryOverheadBytes;
-      this.#reserveExhausted = bytes > 0 && !this.#wal.fits(bytes);
+      this.#isDiskReserveExhausted = bytes > 0 && !this.#wal.fitsInReserve(bytes);
       this.#updateDiskSpace();
     }
-    this.#spareFollowers.received(message);
+    this.#spareFollowers.onMessageReceived(message);
     this.#step({ kind: "message", message });
     const progress = this.#raft.leaderState?.progress.get(message.from);
-    if (progress !== undefined) this.#storedListener(message.from, progress.match);
+    if (progress !== undefined) this.#entriesStoredListener(message.from, progress.match);
   }
 
-  #takeBarrier(id: number): PromiseWithResolvers<LogIndex> {
-    const barrier = present(this.#barriers.get(id), `barrier ${id}`);
-    this.#barriers.delete(id);
+  #takePendingBarrier(id: number): PromiseWithResolvers<LogIndex> {
+    const barrier = present(this.#pendingBarriers.get(id), `barrier ${id}`);
+    this.#pendingBarriers.delete(id);
     return barrier;
   }
 

@@ -6,7 +6,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { type Acceptor, Listener } from "../../lib/net/listener.ts";
+import { type ConnectionHandler, Listener } from "../../lib/net/listener.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { ReplicaId } from "../../lib/units.ts";
 import { readHello } from "../../protocol/hello.ts";
@@ -22,13 +22,13 @@ interface RunningMember {
 }
 
 export class MemberGroup {
-  readonly #root: string;
+  readonly #rootDirectory: string;
   readonly #cluster: string;
-  readonly #up = new Map<ReplicaId, RunningMember>();
+  readonly #runningMembers = new Map<ReplicaId, RunningMember>();
   #isClosed = false;
 
   private constructor(root: string) {
-    this.#root = root;
+    this.#rootDirectory = root;
     this.#cluster = basename(root);
   }
 
@@ -47,7 +47,7 @@ export class MemberGroup {
 
   /** The logs of the members that are running. */
   get logs(): readonly EmbeddedLog[] {
-    return [...this.#up.values()].map(({ log }) => log);
+    return [...this.#runningMembers.values()].map(({ log }) => log);
   }
 
   get leader(): EmbeddedLog | undefined {
@@ -56,7 +56,7 @@ export class MemberGroup {
 
   /** Returns the member's log, or `undefined` if the member is not running. */
   logOf(id: ReplicaId): EmbeddedLog | undefined {
-    return this.#up.get(id)?.log;
+    return this.#runningMembers.get(id)?.log;
   }
 
   /**
@@ -89,7 +89,7 @@ export class MemberGroup {
       onEvent: () => {},
     });
     const listener = await Listener.open(self, (connection) => {
-      let acceptor: Acceptor | undefined;
+      let acceptor: ConnectionHandler | undefined;
       return {
         frame: (kind, body) => {
           if (acceptor === undefined) acceptor = log.accept(readHello(body, this.#cluster), connection);
@@ -99,14 +99,14 @@ export class MemberGroup {
       };
     });
     const address = { ...self, port: listener.port };
-    this.#up.set(id, { log, listener, address });
+    this.#runningMembers.set(id, { log, listener, address });
     for (const each of this.logs) each.setAddresses(this.#addresses);
     return address;
   }
 
   async stop(id: ReplicaId): Promise<void> {
-    const member = this.#up.get(id);
-    this.#up.delete(id);
+    const member = this.#runningMembers.get(id);
+    this.#runningMembers.delete(id);
     await member?.listener.close();
     await member?.log.close();
   }
@@ -118,15 +118,15 @@ export class MemberGroup {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const id of [...this.#up.keys()]) await this.stop(id);
-    await rm(this.#root, { recursive: true, force: true });
+    for (const id of [...this.#runningMembers.keys()]) await this.stop(id);
+    await rm(this.#rootDirectory, { recursive: true, force: true });
   }
 
   get #addresses(): readonly ReplicaAddress[] {
-    return [...this.#up.values()].map(({ address }) => address);
+    return [...this.#runningMembers.values()].map(({ address }) => address);
   }
 
   #directory(id: ReplicaId): string {
-    return join(this.#root, `member-${id}`);
+    return join(this.#rootDirectory, `member-${id}`);
   }
 }

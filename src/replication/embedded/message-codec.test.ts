@@ -5,29 +5,29 @@ import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { logIndex, replicaId, term } from "../../lib/units.ts";
 import { applyChange, bootstrapMembership, encodeMembership } from "../raft/membership.ts";
 import type { DiskSpace, Entry, Message, Readiness } from "../raft/message.ts";
-import { frameOf, readMessage } from "./message-codec.ts";
+import { frameForMessage, readMessage } from "./message-codec.ts";
 
-const from = { id: replicaId(2), incarnation: 7 };
-const to = replicaId(3);
+const sender = { id: replicaId(2), incarnation: 7 };
+const receiverId = replicaId(3);
 
 /** Generates small numbers, and also large ones, so that varints of any length occur. */
-const number = fc.oneof(fc.nat(300), fc.maxSafeNat());
-const anIndex = number.map(logIndex);
-const aTerm = number.map(term);
-const common = {
-  from: fc.constant(from.id),
-  to: fc.constant(to),
-  incarnation: fc.constant(from.incarnation),
-  term: aTerm,
+const arbitraryNumber = fc.oneof(fc.nat(300), fc.maxSafeNat());
+const arbitraryIndex = arbitraryNumber.map(logIndex);
+const arbitraryTerm = arbitraryNumber.map(term);
+const envelopeFields = {
+  from: fc.constant(sender.id),
+  to: fc.constant(receiverId),
+  incarnation: fc.constant(sender.incarnation),
+  term: arbitraryTerm,
 };
-const reply = {
-  round: number,
+const replyFields = {
+  round: arbitraryNumber,
   diskSpace: fc.constantFrom<DiskSpace[]>("available", "reserve", "full"),
   readiness: fc.constantFrom<Readiness[]>("ready", "not-ready", "recovering"),
   knowsMembers: fc.boolean(),
 };
-const command = fc.tuple(fc.constant("command" as const), fc.uint8Array({ maxLength: 40 }));
-const membership = fc
+const arbitraryCommand = fc.tuple(fc.constant("command" as const), fc.uint8Array({ maxLength: 40 }));
+const arbitraryMembership = fc
   .tuple(fc.uniqueArray(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 7 }), fc.string())
   .map(([ids, address]) => {
     const [voters, added] = [bootstrapMembership(ids.slice(1).map(replicaId)), replicaId(ids[0] ?? 1)];
@@ -36,83 +36,90 @@ const membership = fc
     const members = applyChange(voters, { kind: "add", id: added, address });
     return ["membership" as const, encodeMembership(members ?? voters)] as const;
   });
-const someEntries = fc.array(fc.tuple(aTerm, fc.oneof(command, membership)), { maxLength: 5 });
+const arbitraryEntries = fc.array(fc.tuple(arbitraryTerm, fc.oneof(arbitraryCommand, arbitraryMembership)), {
+  maxLength: 5,
+});
 
-type Drawn = readonly [Entry["term"], readonly [Entry["kind"], Uint8Array]];
+type GeneratedEntry = readonly [Entry["term"], readonly [Entry["kind"], Uint8Array]];
 
-function entriesBehind(prevIndex: number, drawn: readonly Drawn[]): Entry[] {
+function entriesAfterIndex(prevIndex: number, drawn: readonly GeneratedEntry[]): Entry[] {
   return drawn.map(([ofTerm, [kind, payload]], i) => {
     return { index: logIndex(prevIndex + 1 + i), term: ofTerm, kind, payload };
   });
 }
 
-const messages = {
+const arbitraryMessagesByKind = {
   "vote-request": fc.record({
     kind: fc.constant("vote-request"),
-    ...common,
+    ...envelopeFields,
     pre: fc.boolean(),
-    lastIndex: anIndex,
-    lastTerm: aTerm,
+    lastIndex: arbitraryIndex,
+    lastTerm: arbitraryTerm,
     transfer: fc.boolean(),
   }),
   "vote-reply": fc.record({
     kind: fc.constant("vote-reply"),
-    ...common,
+    ...envelopeFields,
     pre: fc.boolean(),
-    requestIncarnation: number,
+    requestIncarnation: arbitraryNumber,
     ballot: fc.constantFrom("granted", "doubtful", "refused", "abstained"),
     leasesDrained: fc.boolean(),
   }),
   append: fc
     .record({
       kind: fc.constant("append"),
-      ...common,
-      prevIndex: number.map((n) => logIndex(Math.min(n, Number.MAX_SAFE_INTEGER - 5))),
-      prevTerm: aTerm,
-      entries: someEntries,
-      commit: anIndex,
-      base: anIndex,
-      round: number,
-      caughtUpIncarnation: number,
+      ...envelopeFields,
+      prevIndex: arbitraryNumber.map((n) => logIndex(Math.min(n, Number.MAX_SAFE_INTEGER - 5))),
+      prevTerm: arbitraryTerm,
+      entries: arbitraryEntries,
+      commit: arbitraryIndex,
+      base: arbitraryIndex,
+      round: arbitraryNumber,
+      caughtUpIncarnation: arbitraryNumber,
     })
-    .map((each) => ({ ...each, entries: entriesBehind(each.prevIndex, each.entries) })),
-  received: fc.record({ kind: fc.constant("received"), ...common, ...reply }),
-  accepted: fc.record({ kind: fc.constant("accepted"), ...common, ...reply, match: anIndex }),
+    .map((each) => ({ ...each, entries: entriesAfterIndex(each.prevIndex, each.entries) })),
+  received: fc.record({ kind: fc.constant("received"), ...envelopeFields, ...replyFields }),
+  accepted: fc.record({
+    kind: fc.constant("accepted"),
+    ...envelopeFields,
+    ...replyFields,
+    match: arbitraryIndex,
+  }),
   rejected: fc.record({
     kind: fc.constant("rejected"),
-    ...common,
-    ...reply,
-    prevIndex: anIndex,
-    hintIndex: anIndex,
-    hintTerm: aTerm,
+    ...envelopeFields,
+    ...replyFields,
+    prevIndex: arbitraryIndex,
+    hintIndex: arbitraryIndex,
+    hintTerm: arbitraryTerm,
   }),
-  quiesce: fc.record({ kind: fc.constant("quiesce"), ...common, commit: anIndex }),
-  wake: fc.record({ kind: fc.constant("wake"), ...common }),
-  "timeout-now": fc.record({ kind: fc.constant("timeout-now"), ...common }),
-  "recover-request": fc.record({ kind: fc.constant("recover-request"), ...common }),
+  quiesce: fc.record({ kind: fc.constant("quiesce"), ...envelopeFields, commit: arbitraryIndex }),
+  wake: fc.record({ kind: fc.constant("wake"), ...envelopeFields }),
+  "timeout-now": fc.record({ kind: fc.constant("timeout-now"), ...envelopeFields }),
+  "recover-request": fc.record({ kind: fc.constant("recover-request"), ...envelopeFields }),
   "recover-grant": fc.record({
     kind: fc.constant("recover-grant"),
-    ...common,
-    requestIncarnation: number,
-    index: anIndex,
+    ...envelopeFields,
+    requestIncarnation: arbitraryNumber,
+    index: arbitraryIndex,
   }),
   "stale-incarnation": fc.record({
     kind: fc.constant("stale-incarnation"),
-    ...common,
-    newestKnown: number,
+    ...envelopeFields,
+    newestKnown: arbitraryNumber,
   }),
 } as const satisfies { readonly [Kind in Message["kind"]]: fc.Arbitrary<Extract<Message, { kind: Kind }>> };
 
-const anyMessage: fc.Arbitrary<Message> = fc.oneof(...Object.values(messages));
+const anyMessage: fc.Arbitrary<Message> = fc.oneof(...Object.values(arbitraryMessagesByKind));
 
 function encode(message: Message): Uint8Array {
   const body = new ByteWriter();
-  frameOf(message).write(body, message);
+  frameForMessage(message).write(body, message);
   return body.finish();
 }
 
 function decode(kind: number, bytes: Uint8Array): Message {
-  return readMessage(kind, new ByteReader(bytes), from, to);
+  return readMessage(kind, new ByteReader(bytes), sender, receiverId);
 }
 
 /** Decodes a message, or returns `undefined` on a `DecodeError`. Any other exception fails the test. */
@@ -125,11 +132,11 @@ function decodeIfValid(kind: number, bytes: Uint8Array): Message | undefined {
   }
 }
 
-for (const [kind, arbitrary] of Object.entries(messages)) {
+for (const [kind, arbitrary] of Object.entries(arbitraryMessagesByKind)) {
   test(`a Raft ${kind} message is unchanged after encoding and decoding`, () => {
     fc.assert(
       fc.property(arbitrary as fc.Arbitrary<Message>, (message) => {
-        assert.deepEqual(decode(frameOf(message).kind, encode(message)), { ...message });
+        assert.deepEqual(decode(frameForMessage(message).kind, encode(message)), { ...message });
       }),
     );
   });
@@ -141,7 +148,7 @@ test("a truncated Raft message fails to decode, unless it is an append message c
     fc.property(anyMessage, (message) => {
       const bytes = encode(message);
       for (let length = 0; length < bytes.length; length++) {
-        const cut = decodeIfValid(frameOf(message).kind, bytes.subarray(0, length));
+        const cut = decodeIfValid(frameForMessage(message).kind, bytes.subarray(0, length));
         if (cut === undefined) {
           refused++;
           continue;
@@ -160,7 +167,10 @@ test("a truncated Raft message fails to decode, unless it is an append message c
 test("a Raft message with trailing bytes fails to decode, unless they form further entries of an append message", () => {
   fc.assert(
     fc.property(anyMessage, fc.uint8Array({ minLength: 1, maxLength: 9 }), (message, more) => {
-      const longer = decodeIfValid(frameOf(message).kind, new Uint8Array([...encode(message), ...more]));
+      const longer = decodeIfValid(
+        frameForMessage(message).kind,
+        new Uint8Array([...encode(message), ...more]),
+      );
       assert.ok(longer === undefined || longer.kind === "append");
     }),
   );

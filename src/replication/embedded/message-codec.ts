@@ -15,7 +15,7 @@ import {
   record,
   varint,
 } from "../../lib/codec.ts";
-import { frame, type Outgoing } from "../../lib/net/frame.ts";
+import { frame, type OutgoingFrame } from "../../lib/net/frame.ts";
 import { type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
 import { decodeMembership } from "../raft/membership.ts";
 import type { Entry, Message } from "../raft/message.ts";
@@ -25,7 +25,7 @@ const index = varint<LogIndex>();
 const term = varint<Term>();
 
 /** Entries fill the rest of the frame. Their indexes are not sent, because they directly follow `prevIndex`. */
-const entries = listUntilEnd(
+const entriesCodec = listUntilEnd(
   record("an entry", {
     index: constant(logIndex(0)),
     term,
@@ -34,20 +34,20 @@ const entries = listUntilEnd(
   }),
 );
 
-const reply = {
+const appendReplyFields = {
   round: number,
   readiness: choice(["ready", "not-ready", "recovering"]),
   diskSpace: choice(["available", "reserve", "full"]),
   knowsMembers: boolean,
 };
 
-type Envelope = "kind" | "from" | "to" | "incarnation" | "term";
+type EnvelopeFieldName = "kind" | "from" | "to" | "incarnation" | "term";
 
 /** For each kind of Raft message: the type code of its frame, and the codecs of the fields that follow the term. */
-const formats: {
+const messageFormats: {
   readonly [Kind in Message["kind"]]: readonly [
     frame: number,
-    Fields<Omit<Extract<Message, { kind: Kind }>, Envelope>>,
+    Fields<Omit<Extract<Message, { kind: Kind }>, EnvelopeFieldName>>,
   ];
 } = {
   "vote-request": [32, { pre: boolean, lastIndex: index, lastTerm: term, transfer: boolean }],
@@ -69,13 +69,13 @@ const formats: {
       base: index,
       round: number,
       caughtUpIncarnation: number,
-      entries,
+      entries: entriesCodec,
     },
   ],
-  accepted: [35, { ...reply, match: index }],
-  rejected: [36, { ...reply, prevIndex: index, hintIndex: index, hintTerm: term }],
+  accepted: [35, { ...appendReplyFields, match: index }],
+  rejected: [36, { ...appendReplyFields, prevIndex: index, hintIndex: index, hintTerm: term }],
   "timeout-now": [37, {}],
-  received: [38, reply],
+  received: [38, appendReplyFields],
   "recover-request": [39, {}],
   "recover-grant": [40, { requestIncarnation: number, index }],
   "stale-incarnation": [41, { newestKnown: number }],
@@ -84,15 +84,15 @@ const formats: {
 };
 
 const formatsByFrameKind = new Map(
-  Object.entries(formats).map(([kind, [code, fields]]) => {
+  Object.entries(messageFormats).map(([kind, [code, fields]]) => {
     const content: Codec<object> = record(kind, { kind: constant(kind), term, ...fields });
     return [code, frame(code, content)];
   }),
 );
 
 /** Returns the frame type (type code and encoder) for sending this Raft message. */
-export function frameOf({ kind }: Message): Outgoing<Message> {
-  return present(formatsByFrameKind.get(formats[kind][0]), kind);
+export function frameForMessage({ kind }: Message): OutgoingFrame<Message> {
+  return present(formatsByFrameKind.get(messageFormats[kind][0]), kind);
 }
 
 export interface Sender {
@@ -105,14 +105,17 @@ export function readMessage(kind: number, body: ByteReader, from: Sender, to: Re
   const content = formatsByFrameKind.get(kind)?.read(body);
   if (content === undefined) throw new DecodeError(`unknown frame kind ${kind}`);
   const message = Object.assign(content, { from: from.id, to, incarnation: from.incarnation }) as Message;
-  return message.kind === "append" ? { ...message, entries: checkedEntries(message) } : message;
+  return message.kind === "append" ? { ...message, entries: indexAndValidateEntries(message) } : message;
 }
 
 /**
  * Assigns the received entries their indexes, counting from `prevIndex`. Also throws `DecodeError` for a malformed
  * membership entry, because the Raft core assumes that those are valid.
  */
-function checkedEntries({ prevIndex, entries }: Extract<Message, { kind: "append" }>): readonly Entry[] {
+function indexAndValidateEntries({
+  prevIndex,
+  entries,
+}: Extract<Message, { kind: "append" }>): readonly Entry[] {
   if (entries.length > Number.MAX_SAFE_INTEGER - prevIndex)
     throw new DecodeError("an entry has no valid index");
   return entries.map(({ term, kind, payload }, i) => {

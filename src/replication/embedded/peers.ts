@@ -6,13 +6,13 @@
 
 import type { Connection } from "../../lib/net/connection.ts";
 import { Dialer } from "../../lib/net/dialer.ts";
-import type { Acceptor } from "../../lib/net/listener.ts";
+import type { ConnectionHandler } from "../../lib/net/listener.ts";
 import type { ReplicaId } from "../../lib/units.ts";
 import { replicaId } from "../../lib/units.ts";
 import { type Hello, helloFrame } from "../../protocol/hello.ts";
 import type { Membership } from "../raft/membership.ts";
 import type { Message } from "../raft/message.ts";
-import { frameOf, readMessage } from "./message-codec.ts";
+import { frameForMessage, readMessage } from "./message-codec.ts";
 
 export interface ReplicaAddress {
   readonly id: ReplicaId;
@@ -21,7 +21,7 @@ export interface ReplicaAddress {
 }
 
 /** Formats an address as `host:port`, the form stored in membership entries. */
-export function addressText({ host, port }: Pick<ReplicaAddress, "host" | "port">): string {
+export function formatAddress({ host, port }: Pick<ReplicaAddress, "host" | "port">): string {
   return `${host}:${port}`;
 }
 
@@ -55,21 +55,21 @@ export interface PeerEvents {
 
 export class Peers {
   readonly #hello: Hello;
-  readonly #self: ReplicaId;
+  readonly #ownId: ReplicaId;
   readonly #events: PeerEvents;
   readonly #dialers = new Map<ReplicaId, { readonly member: ReplicaAddress; readonly dialer: Dialer }>();
   /**
    * For each peer, its incoming connection and that connection's incarnation number. Only the connection of the newest
    * incarnation is kept open.
    */
-  readonly #accepted = new Map<
+  readonly #incomingByPeer = new Map<
     ReplicaId,
     { readonly incarnation: number; readonly connection: Connection }
   >();
 
   constructor(hello: Hello, members: readonly ReplicaAddress[], events: PeerEvents) {
     this.#hello = hello;
-    this.#self = replicaId(hello.id);
+    this.#ownId = replicaId(hello.id);
     this.#events = events;
     this.update(members);
   }
@@ -83,7 +83,7 @@ export class Peers {
       this.#dialers.delete(id);
     }
     for (const member of members)
-      if (member.id !== this.#self && !this.#dialers.has(member.id)) this.#dial(member);
+      if (member.id !== this.#ownId && !this.#dialers.has(member.id)) this.#dial(member);
   }
 
   #dial(member: ReplicaAddress): void {
@@ -105,31 +105,32 @@ export class Peers {
   }
 
   send(message: Message): void {
-    this.#dialers.get(message.to)?.dialer.send(frameOf(message), message);
+    this.#dialers.get(message.to)?.dialer.send(frameForMessage(message), message);
   }
 
   /**
    * Accepts a connection from a replica of this cluster. `hello` is the handshake frame in which that replica
    * identified itself.
    */
-  accept(hello: Hello, connection: Connection): Acceptor {
+  accept(hello: Hello, connection: Connection): ConnectionHandler {
     const from = { id: replicaId(hello.id), incarnation: hello.incarnation };
-    const before = this.#accepted.get(from.id);
+    const before = this.#incomingByPeer.get(from.id);
     if (before !== undefined && before.incarnation > from.incarnation) connection.close();
     else {
       if (before !== undefined && before.connection !== connection) before.connection.close();
-      this.#accepted.set(from.id, { incarnation: from.incarnation, connection });
+      this.#incomingByPeer.set(from.id, { incarnation: from.incarnation, connection });
     }
     return {
-      frame: (kind, body) => this.#events.message(readMessage(kind, body, from, this.#self)),
+      frame: (kind, body) => this.#events.message(readMessage(kind, body, from, this.#ownId)),
       closed: () => {
-        if (this.#accepted.get(from.id)?.connection === connection) this.#accepted.delete(from.id);
+        if (this.#incomingByPeer.get(from.id)?.connection === connection)
+          this.#incomingByPeer.delete(from.id);
       },
     };
   }
 
   close(): void {
     for (const { dialer } of this.#dialers.values()) dialer.close();
-    for (const { connection } of this.#accepted.values()) connection.close();
+    for (const { connection } of this.#incomingByPeer.values()) connection.close();
   }
 }

@@ -36,16 +36,16 @@ export class RaftStorage {
   readonly #directory: LogDirectory;
   readonly #host: StorageHost;
   /** The ticket (sequence number) of the last write that the write-ahead log has completed. */
-  #logged = 0;
-  #reported = 0;
+  #lastWrittenTicket = 0;
+  #lastReportedTicket = 0;
   /**
    * The tickets (sequence numbers) of writes that are not durable yet because the separate vote file still has to be
    * updated.
    */
-  readonly #votes = new Set<number>();
-  #recording: Promise<void> = Promise.resolve();
-  #resetting: Promise<void> = Promise.resolve();
-  #scheduled = false;
+  readonly #ticketsAwaitingVoteFile = new Set<number>();
+  #pendingVoteWrites: Promise<void> = Promise.resolve();
+  #pendingReset: Promise<void> = Promise.resolve();
+  #isReportScheduled = false;
   #restarting = false;
 
   /** The term and vote as of the newest write. */
@@ -63,87 +63,90 @@ export class RaftStorage {
       case "persist":
         return this.#persist(effect);
       case "reset":
-        this.#resetting = this.#reset(effect);
-        return this.#watch(this.#resetting);
+        this.#pendingReset = this.#reset(effect);
+        return this.#exitOnFailure(this.#pendingReset);
       case "fetch":
-        return this.#watch(this.#fetch(effect));
+        return this.#exitOnFailure(this.#fetchEntries(effect));
       case "recovered":
-        return this.#watch(this.#endRecovery());
+        return this.#exitOnFailure(this.#endRecovery());
       case "doubt-cleared":
-        return this.#watch(this.#wal.space.retry(() => this.#wal.clearCut()));
+        return this.#exitOnFailure(this.#wal.diskSpaceWaiter.retry(() => this.#wal.clearCut()));
       case "stale-incarnation":
-        return this.#watch(this.#restartWithNewerIncarnation(effect.newestKnown));
+        return this.#exitOnFailure(this.#restartWithNewerIncarnation(effect.newestKnown));
       default:
         unreachable(effect);
     }
   }
 
-  #watch(task: Promise<unknown>): void {
+  #exitOnFailure(task: Promise<unknown>): void {
     task.catch((error: unknown) => this.#host.onFatal(error));
   }
 
   #persist({ ticket, hardState, entries }: EffectOfKind<"persist">): void {
     const members = entries.findLast(({ kind }) => kind === "membership");
     if (hardState === undefined && members === undefined) {
-      this.#wal.write({ entries }, () => this.#done(ticket));
+      this.#wal.write({ entries }, () => this.#onWriteCompleted(ticket));
       return;
     }
     this.#hardState = hardState ?? this.#hardState;
     const vote = this.#hardState;
-    this.#votes.add(ticket);
+    this.#ticketsAwaitingVoteFile.add(ticket);
     this.#wal.write(hardState === undefined ? { entries } : { hardState, entries }, () => {
       this.#recordVote(ticket, vote, members);
-      this.#done(ticket);
+      this.#onWriteCompleted(ticket);
     });
   }
 
   /** Empties the log so that it continues after `base`. Later writes wait until this is done. */
   async #reset({ ticket, base, hardState }: EffectOfKind<"reset">): Promise<void> {
-    this.#votes.add(ticket);
+    this.#ticketsAwaitingVoteFile.add(ticket);
     this.#hardState = hardState;
     await this.#wal.reset(base, hardState);
     // Record `base` in place of the newest membership entry, because the reset has discarded all earlier entries.
     this.#recordVote(ticket, hardState, base);
-    this.#done(ticket);
+    this.#onWriteCompleted(ticket);
   }
 
   /** Resolves when no reset is in progress. Does not resolve after a failure. */
   get resetCompleted(): Promise<void> {
-    return this.#resetting;
+    return this.#pendingReset;
   }
 
   #recordVote(ticket: number, hardState: HardState, members: EntryId | undefined): void {
-    this.#recording = this.#recording
-      .then(() => this.#wal.space.retry(() => writeVote(this.#directory, hardState, members)))
+    this.#pendingVoteWrites = this.#pendingVoteWrites
+      .then(() => this.#wal.diskSpaceWaiter.retry(() => writeVote(this.#directory, hardState, members)))
       .then((recorded) => {
         if (!recorded) return;
-        this.#votes.delete(ticket);
-        this.#done(this.#logged);
+        this.#ticketsAwaitingVoteFile.delete(ticket);
+        this.#onWriteCompleted(this.#lastWrittenTicket);
       });
-    this.#watch(this.#recording);
+    this.#exitOnFailure(this.#pendingVoteWrites);
   }
 
-  #done(ticket: number): void {
-    this.#logged = ticket;
-    if (this.#scheduled) return;
-    this.#scheduled = true;
+  #onWriteCompleted(ticket: number): void {
+    this.#lastWrittenTicket = ticket;
+    if (this.#isReportScheduled) return;
+    this.#isReportScheduled = true;
     queueMicrotask(() => {
-      this.#scheduled = false;
-      const through = Math.min(this.#logged, ...[...this.#votes].map((waiting) => waiting - 1));
-      if (through <= this.#reported) return;
-      this.#reported = through;
+      this.#isReportScheduled = false;
+      const through = Math.min(
+        this.#lastWrittenTicket,
+        ...[...this.#ticketsAwaitingVoteFile].map((waiting) => waiting - 1),
+      );
+      if (through <= this.#lastReportedTicket) return;
+      this.#lastReportedTicket = through;
       this.#host.step({ kind: "persisted", ticket: through });
     });
   }
 
-  async #fetch({ peer, from }: EffectOfKind<"fetch">): Promise<void> {
+  async #fetchEntries({ peer, from }: EffectOfKind<"fetch">): Promise<void> {
     // Report no entries if they were compacted meanwhile. The Raft core notices the compaction by itself.
     const entries = (await this.#wal.read(from, logLimits.appendBytes)) ?? [];
     this.#host.step({ kind: "fetched", peer, from, entries });
   }
 
   async #endRecovery(): Promise<void> {
-    if (!(await this.#wal.space.retry(() => this.#wal.clearRecovering()))) return;
+    if (!(await this.#wal.diskSpaceWaiter.retry(() => this.#wal.clearRecovering()))) return;
     this.#host.step({ kind: "recovered" });
     this.#host.onEvent({ kind: "recovered" });
   }
@@ -157,7 +160,7 @@ export class RaftStorage {
     this.#restarting = true;
     const { random, incarnation } = this.#host;
     const skip = (): Promise<void> => skipPastIncarnation(this.#directory, newestKnown, random);
-    if (!(await this.#wal.space.retry(skip))) return;
+    if (!(await this.#wal.diskSpaceWaiter.retry(skip))) return;
     this.#host.onEvent({ kind: "life-outlived" });
     throw new IncarnationOutdated(incarnation, newestKnown);
   }
@@ -167,9 +170,9 @@ export class RaftStorage {
    * abandoned.
    */
   async close(): Promise<void> {
-    this.#wal.space.close();
+    this.#wal.diskSpaceWaiter.close();
     await this.#wal.close();
     // The log's last writes may have contained votes. Wait until those are also in the vote file.
-    await this.#recording.catch(() => {});
+    await this.#pendingVoteWrites.catch(() => {});
   }
 }

@@ -17,13 +17,14 @@ import { clearBehindMark, markBehind } from "./behind-mark.ts";
  * A replica stops being eligible to lead when `most` committed entries are waiting to be applied. It is eligible again
  * when fewer than `again` are.
  */
-const readerLag = { most: 1_000, again: 100 } as const;
+const applyLagLimits = { most: 1_000, again: 100 } as const;
 /** The approximate size limit, in bytes, of one batch of entries that `committed` yields. */
-const deliverBytes = 1024 * 1024;
+const deliveryBatchBytes = 1024 * 1024;
 /** Membership entries are delivered to the log's consumer with this empty payload, because they contain no commands. */
 const emptyPayload = new Uint8Array(0);
 
-const payloadOf = ({ kind, payload }: Entry): Uint8Array => (kind === "command" ? payload : emptyPayload);
+const commandPayload = ({ kind, payload }: Entry): Uint8Array =>
+  kind === "command" ? payload : emptyPayload;
 
 export interface ReaderHost {
   readonly raft: Raft;
@@ -34,22 +35,22 @@ export interface ReaderHost {
 
 export class Reader {
   readonly #host: ReaderHost;
-  #next: LogIndex;
-  #behind: LogIndex | undefined;
-  #fallingBehind: Promise<boolean> | undefined;
-  #more: PromiseWithResolvers<void> = Promise.withResolvers();
+  #nextIndex: LogIndex;
+  #snapshotNeededThrough: LogIndex | undefined;
+  #behindMarkWrite: Promise<boolean> | undefined;
+  #moreEntriesAvailable: PromiseWithResolvers<void> = Promise.withResolvers();
   #reading = false;
   #closed = false;
 
   /** `next` is the index of the first entry that the store has not applied. */
   constructor(host: ReaderHost, next: LogIndex) {
     this.#host = host;
-    this.#next = next;
+    this.#nextIndex = next;
   }
 
   /** The index that a snapshot must include, if this member needs one (see `ReplicatedLog`). */
   get behind(): LogIndex | undefined {
-    return this.#behind;
+    return this.#snapshotNeededThrough;
   }
 
   /**
@@ -58,8 +59,11 @@ export class Reader {
    */
   get keepsUp(): boolean {
     const { delivered, stateMachineReady } = this.#host.raft;
-    const lag = delivered + 1 - this.#next;
-    return this.#behind === undefined && lag < (stateMachineReady ? readerLag.most : readerLag.again);
+    const lag = delivered + 1 - this.#nextIndex;
+    return (
+      this.#snapshotNeededThrough === undefined &&
+      lag < (stateMachineReady ? applyLagLimits.most : applyLagLimits.again)
+    );
   }
 
   async *committed(after: LogIndex): AsyncGenerator<readonly CommittedEntry[], void, undefined> {
@@ -68,25 +72,25 @@ export class Reader {
     const { raft, wal } = this.#host;
     try {
       let next = logIndex(after + 1);
-      this.#next = next;
-      while (!this.#closed && this.#behind === undefined) {
+      this.#nextIndex = next;
+      while (!this.#closed && this.#snapshotNeededThrough === undefined) {
         const { delivered, log } = raft;
         if (next <= log.base.index) {
-          await this.fallBehind(log.base.index);
+          await this.markSnapshotNeeded(log.base.index);
           continue;
         }
         if (next > delivered) {
-          await this.#more.promise;
+          await this.#moreEntriesAvailable.promise;
           continue;
         }
-        const inMemory = log.slice(next, deliverBytes);
+        const inMemory = log.slice(next, deliveryBatchBytes);
         // Entries up to `delivered` are durable and never truncated, so it is safe to read them from disk while new
         // entries are appended. Compaction does not remove them before they were consumed.
-        const entries = inMemory ?? present(await wal.read(next, deliverBytes), `entry ${next}`);
+        const entries = inMemory ?? present(await wal.read(next, deliveryBatchBytes), `entry ${next}`);
         const batch = entries.filter((entry) => entry.index <= delivered);
         if (batch.length === 0) continue;
         next = logIndex(next + batch.length);
-        this.#next = next;
+        this.#nextIndex = next;
         yield batch.map((entry) => this.#committedEntry(entry));
       }
     } finally {
@@ -107,18 +111,18 @@ export class Reader {
     const entries = log.slice(from, maxBytes) ?? (await wal.read(from, maxBytes));
     return entries
       ?.filter(({ index }) => index <= delivered)
-      .map((entry) => ({ index: entry.index, term: entry.term, payload: payloadOf(entry) }));
+      .map((entry) => ({ index: entry.index, term: entry.term, payload: commandPayload(entry) }));
   }
 
   #committedEntry(entry: Entry): CommittedEntry {
     const { index, term } = entry;
-    return { index, term, payload: payloadOf(entry), token: this.#host.pendingAppends.takeToken(entry) };
+    return { index, term, payload: commandPayload(entry), token: this.#host.pendingAppends.takeToken(entry) };
   }
 
   /** Signals that more entries can be delivered. */
   wake(): void {
-    const more = this.#more;
-    this.#more = Promise.withResolvers();
+    const more = this.#moreEntriesAvailable;
+    this.#moreEntriesAvailable = Promise.withResolvers();
     more.resolve();
   }
 
@@ -126,31 +130,32 @@ export class Reader {
    * Records that this replica needs a snapshot, because all other replicas have compacted the entries up to `through`.
    * The consumer is notified once that is on disk.
    */
-  async fallBehind(through: LogIndex): Promise<void> {
-    if (this.#behind !== undefined) return;
+  async markSnapshotNeeded(through: LogIndex): Promise<void> {
+    if (this.#snapshotNeededThrough !== undefined) return;
     const { directory, wal } = this.#host;
-    this.#fallingBehind ??= wal.space.retry(() => markBehind(directory, through));
-    const marked = await this.#fallingBehind;
-    this.#fallingBehind = undefined;
-    if (marked) this.#behind ??= through;
+    this.#behindMarkWrite ??= wal.diskSpaceWaiter.retry(() => markBehind(directory, through));
+    const marked = await this.#behindMarkWrite;
+    this.#behindMarkWrite = undefined;
+    if (marked) this.#snapshotNeededThrough ??= through;
     this.wake();
   }
 
   /** Resolves when no write of `behind.json` (behind-mark.ts) is in progress. */
-  async settled(): Promise<void> {
-    await this.#fallingBehind;
+  async waitForBehindMarkWrite(): Promise<void> {
+    await this.#behindMarkWrite;
   }
 
   /** Records that the store has installed a snapshot that includes the entry at `index`. */
-  restored(index: LogIndex): void {
+  recordSnapshotInstalled(index: LogIndex): void {
     this.#host.pendingAppends.forgetThrough(index);
-    this.#next = logIndex(index + 1);
+    this.#nextIndex = logIndex(index + 1);
   }
 
   /** Resumes delivery, once the log has been durably reset to continue after the store's snapshot. */
-  async catchUp(): Promise<void> {
+  async resumeAfterSnapshot(): Promise<void> {
     const { directory, wal } = this.#host;
-    if (await wal.space.retry(() => clearBehindMark(directory))) this.#behind = undefined;
+    if (await wal.diskSpaceWaiter.retry(() => clearBehindMark(directory)))
+      this.#snapshotNeededThrough = undefined;
   }
 
   close(): void {

@@ -9,7 +9,7 @@ import { SpareFollowers } from "./spare-followers.ts";
  * Sets up `SpareFollowers` for a leader with `count` followers. All have accepted the first entry: follower 1 first,
  * then follower 2, and so on.
  */
-function leaderOf(t: TestContext, count: number) {
+function setUpLeader(t: TestContext, count: number) {
   let now = 100;
   t.mock.method(performance, "now", () => now);
   t.mock.timers.enable({ apis: ["setTimeout"] });
@@ -33,7 +33,7 @@ function leaderOf(t: TestContext, count: number) {
     return pass(0);
   };
   const accept = (from: number, match: number) => {
-    spares.received({ kind: "accepted", from, match } as Message);
+    spares.onMessageReceived({ kind: "accepted", from, match } as Message);
     pass(0.1);
   };
   append(1);
@@ -42,7 +42,7 @@ function leaderOf(t: TestContext, count: number) {
 }
 
 test("the leader batches entries for the slower follower, and stops delaying them once that follower is ahead", (t) => {
-  const { append, accept, pass } = leaderOf(t, 2);
+  const { append, accept, pass } = setUpLeader(t, 2);
   assert.deepEqual([append(2), append(3), pass(8)], ["1:2", "1:3", "2:2 2:3"]);
   accept(2, 3);
   assert.equal(append(4), "1:4 2:4");
@@ -50,7 +50,7 @@ test("the leader batches entries for the slower follower, and stops delaying the
 });
 
 test("the leader never delays a new heartbeat round, or the first entry after an idle period, for a slow follower", (t) => {
-  const { append, pass } = leaderOf(t, 2);
+  const { append, pass } = setUpLeader(t, 2);
   assert.deepEqual([append(2), append(undefined, 2)], ["1:2", "1:round 2:2 2:round"]);
   assert.equal(append(3, 3), "1:3 2:3");
   pass(8);
@@ -58,7 +58,7 @@ test("the leader never delays a new heartbeat round, or the first entry after an
 });
 
 test("the leader sends entries without delay to enough voters to form a majority", (t) => {
-  const { append, progress } = leaderOf(t, 4);
+  const { append, progress } = setUpLeader(t, 4);
   assert.equal(append(2), "1:2 2:2");
   Object.assign(progress.get(replicaId(1)) ?? {}, { readiness: "recovering" });
   assert.equal(append(3), "1:3 2:3 3:2 3:3");

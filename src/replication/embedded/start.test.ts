@@ -15,17 +15,17 @@ import { EmbeddedLog } from "./embedded-log.ts";
 import { type StartedLog, type StartOptions, startLog } from "./start.ts";
 import { writeVote } from "./vote-record.ts";
 
-let root = "";
+let tempDirectory = "";
 let directory: LogDirectory;
 
 beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), "bazaar-start-"));
-  directory = new LogDirectory(join(root, "log"));
+  tempDirectory = await mkdtemp(join(tmpdir(), "bazaar-start-"));
+  directory = new LogDirectory(join(tempDirectory, "log"));
   await EmbeddedLog.format(directory.path, { cluster: "test", replica: replicaId(2) });
 });
-afterEach(() => rm(root, { recursive: true, force: true }));
+afterEach(() => rm(tempDirectory, { recursive: true, force: true }));
 
-function start(options: Partial<StartOptions> = {}): Promise<StartedLog> {
+function startTestLog(options: Partial<StartOptions> = {}): Promise<StartedLog> {
   return startLog({
     directory,
     cluster: "test",
@@ -42,9 +42,9 @@ function start(options: Partial<StartOptions> = {}): Promise<StartedLog> {
   });
 }
 
-const base = (index: number, ofTerm: number): LogBase => ({ index: logIndex(index), term: term(ofTerm) });
+const entryId = (index: number, ofTerm: number): LogBase => ({ index: logIndex(index), term: term(ofTerm) });
 
-function entries(from: number, terms: readonly number[]): Entry[] {
+function entriesWithTerms(from: number, terms: readonly number[]): Entry[] {
   return terms.map((ofTerm, i) => ({
     index: logIndex(from + i),
     term: term(ofTerm),
@@ -57,19 +57,21 @@ function entries(from: number, terms: readonly number[]): Entry[] {
  * Writes one entry for each of `terms`, and closes the log. The last of the terms is stored as the current term, with a
  * vote for `votedFor`.
  */
-async function written(terms: readonly number[], votedFor: number | undefined): Promise<void> {
-  const { wal } = await start();
+async function writeLogAndClose(terms: readonly number[], votedFor: number | undefined): Promise<void> {
+  const { wal } = await startTestLog();
   const hardState = {
     term: term(terms.at(-1) ?? 0),
     votedFor: votedFor === undefined ? undefined : replicaId(votedFor),
   };
-  await new Promise<void>((resolve) => wal.write({ hardState, entries: entries(1, terms) }, resolve));
+  await new Promise<void>((resolve) =>
+    wal.write({ hardState, entries: entriesWithTerms(1, terms) }, resolve),
+  );
   await wal.close();
 }
 
 test("at startup, a log that contains the store's last applied entry is opened unchanged", async () => {
-  await written([1, 1, 2], 3);
-  const { wal, recovered, lost } = await start({ applied: base(3, 2) });
+  await writeLogAndClose([1, 1, 2], 3);
+  const { wal, recovered, lost } = await startTestLog({ applied: entryId(3, 2) });
   assert.equal(lost, undefined);
   assert.equal(recovered.recovering, false);
   assert.equal(recovered.lastIndex, 3);
@@ -77,20 +79,20 @@ test("at startup, a log that contains the store's last applied entry is opened u
 });
 
 test("a replica whose log is missing starts in recovery, with an empty log that continues after the store's last applied entry", async () => {
-  await written([1, 1, 2], 3);
+  await writeLogAndClose([1, 1, 2], 3);
   await rm(directory.path, { recursive: true });
-  const { wal, recovered, incarnation, lost } = await start({ applied: base(3, 2) });
+  const { wal, recovered, incarnation, lost } = await startTestLog({ applied: entryId(3, 2) });
   assert.match(lost?.reason ?? "", /gone/);
   assert.equal(recovered.recovering, true);
-  assert.deepEqual(recovered.base, base(3, 2));
+  assert.deepEqual(recovered.base, entryId(3, 2));
   assert.ok(incarnation > 1_000_000);
   await wal.close();
 });
 
 test("a replica without peers does not start if its log is missing", async () => {
   await rm(directory.path, { recursive: true });
-  await assert.rejects(start({ hasNoPeers: true }), { code: "wrong-data" });
-  assert.deepEqual(await readdir(root), [], "nothing was made in its place");
+  await assert.rejects(startTestLog({ hasNoPeers: true }), { code: "wrong-data" });
+  assert.deepEqual(await readdir(tempDirectory), [], "nothing was made in its place");
 });
 
 for (const hasNoPeers of [true, false])
@@ -101,13 +103,13 @@ for (const hasNoPeers of [true, false])
       { cluster: "test", replica: replicaId(2) },
       { bootstrapIds: [replicaId(2)] },
     );
-    await written([1, 1, 2], 2);
-    const torn = await start();
+    await writeLogAndClose([1, 1, 2], 2);
+    const torn = await startTestLog();
     await torn.wal.recordCut();
     await torn.wal.close();
-    const { wal, recovered } = await start({ hasNoPeers, applied: base(5, 2) });
+    const { wal, recovered } = await startTestLog({ hasNoPeers, applied: entryId(5, 2) });
     await wal.close();
-    assert.deepEqual([recovered.base, recovered.lastIndex], [base(5, 2), 5]);
+    assert.deepEqual([recovered.base, recovered.lastIndex], [entryId(5, 2), 5]);
     assert.ok(recovered.cut, "later entries may have been cut too");
     assert.deepEqual(
       recovered.memberships.at(-1)?.members.map(({ id }) => id),
@@ -116,63 +118,63 @@ for (const hasNoPeers of [true, false])
   });
 
 test("an intact log that ends before the store's last applied entry is treated as lost and quarantined", async () => {
-  await written([1, 1, 2], 3);
-  const { wal, recovered, lost } = await start({ applied: base(5, 2) });
+  await writeLogAndClose([1, 1, 2], 3);
+  const { wal, recovered, lost } = await startTestLog({ applied: entryId(5, 2) });
   assert.ok(lost?.setAside !== undefined);
   assert.equal(recovered.recovering, true);
   await wal.close();
 });
 
 test("a log is treated as lost if its entry at the store's applied index has a different term", async () => {
-  await written([1, 1, 2], 3);
-  const { wal, recovered } = await start({ applied: base(3, 1) });
+  await writeLogAndClose([1, 1, 2], 3);
+  const { wal, recovered } = await startTestLog({ applied: entryId(3, 1) });
   assert.equal(recovered.recovering, true);
   await wal.close();
 });
 
 test("after a crash while installing a snapshot, startup resets the log to continue after the snapshot", async () => {
-  await written([1, 1, 2], 3);
+  await writeLogAndClose([1, 1, 2], 3);
   await markBehind(directory, 8);
-  const { wal, recovered, lost } = await start({ applied: base(9, 4) });
+  const { wal, recovered, lost } = await startTestLog({ applied: entryId(9, 4) });
   assert.equal(lost, undefined);
   assert.equal(recovered.recovering, false);
-  assert.deepEqual(recovered.base, base(9, 4));
+  assert.deepEqual(recovered.base, entryId(9, 4));
   assert.deepEqual(recovered.hardState, { term: 4, votedFor: undefined });
   assert.equal(await readBehindMark(directory), undefined);
   await wal.close();
 });
 
 test("after a crash while installing a snapshot, startup discards uncommitted log entries beyond the snapshot's index", async () => {
-  await written([1, 1, 2, 2, 2], 3);
+  await writeLogAndClose([1, 1, 2, 2, 2], 3);
   await markBehind(directory, 3);
-  const { wal, recovered } = await start({ applied: base(4, 3) });
+  const { wal, recovered } = await startTestLog({ applied: entryId(4, 3) });
   assert.equal(recovered.recovering, false);
-  assert.deepEqual(recovered.base, base(4, 3));
+  assert.deepEqual(recovered.base, entryId(4, 3));
   await wal.close();
 });
 
 test("startup deletes an outdated behind.json, so that a later loss of log entries is not mistaken for a snapshot install", async () => {
-  await written([1, 1, 2], 3);
+  await writeLogAndClose([1, 1, 2], 3);
   await markBehind(directory, 2);
-  await (await start({ applied: base(3, 2) })).wal.close();
+  await (await startTestLog({ applied: entryId(3, 2) })).wal.close();
   assert.equal(await readBehindMark(directory), undefined);
-  const { wal, recovered } = await start({ applied: base(7, 2) });
+  const { wal, recovered } = await startTestLog({ applied: entryId(7, 2) });
   assert.equal(recovered.recovering, true);
   await wal.close();
 });
 
 test("startup keeps behind.json if the store was still copying a snapshot", async () => {
-  await written([1, 1, 2], 3);
+  await writeLogAndClose([1, 1, 2], 3);
   await markBehind(directory, 9);
-  await (await start({ applied: base(3, 2), copying: true })).wal.close();
+  await (await startTestLog({ applied: entryId(3, 2), copying: true })).wal.close();
   assert.equal(await readBehindMark(directory), 9);
 });
 
 test("if the vote file has a newer term than the log, startup keeps that vote and treats the end of the log as lost", async () => {
-  await written([1, 1, 2], 3);
+  await writeLogAndClose([1, 1, 2], 3);
   await writeVote(directory, { term: term(5), votedFor: replicaId(1) });
   for (let boot = 0; boot < 2; boot++) {
-    const { wal, recovered } = await start();
+    const { wal, recovered } = await startTestLog();
     assert.deepEqual(recovered.hardState, { term: 5, votedFor: 1 });
     assert.ok(recovered.cut !== undefined, `boot ${boot}`);
     assert.equal(recovered.lastIndex, 3);
@@ -181,18 +183,18 @@ test("if the vote file has a newer term than the log, startup keeps that vote an
 });
 
 test("startup restores a vote from the vote file if the log has the same term but no vote", async () => {
-  await written([1, 1, 2], undefined);
+  await writeLogAndClose([1, 1, 2], undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) });
-  const { wal, recovered } = await start();
+  const { wal, recovered } = await startTestLog();
   assert.deepEqual(recovered.hardState, { term: 2, votedFor: 1 });
   assert.ok(recovered.cut !== undefined);
   await wal.close();
 });
 
 test("startup ignores a vote file with an older term than the log", async () => {
-  await written([1, 1, 2], 3);
+  await writeLogAndClose([1, 1, 2], 3);
   await writeVote(directory, { term: term(1), votedFor: replicaId(1) });
-  const { wal, recovered } = await start();
+  const { wal, recovered } = await startTestLog();
   assert.deepEqual(recovered.hardState, { term: 2, votedFor: 3 });
   assert.equal(recovered.cut, undefined);
   await wal.close();
@@ -200,34 +202,34 @@ test("startup ignores a vote file with an older term than the log", async () => 
 
 test("startup refuses a log directory that belongs to another replica, and leaves it unchanged", async () => {
   const before = await readdir(directory.path);
-  await assert.rejects(start({ id: replicaId(3) }), { code: "wrong-data" });
+  await assert.rejects(startTestLog({ id: replicaId(3) }), { code: "wrong-data" });
   assert.deepEqual(await readdir(directory.path), before);
 });
 
 test("a log that lost its newest membership entry is replaced, and its replica must recover", async () => {
-  await written([1, 1, 2], 3);
-  await writeVote(directory, { term: term(2), votedFor: replicaId(3) }, base(4, 2));
-  const { wal, recovered, lost } = await start({ applied: base(2, 1) });
+  await writeLogAndClose([1, 1, 2], 3);
+  await writeVote(directory, { term: term(2), votedFor: replicaId(3) }, entryId(4, 2));
+  const { wal, recovered, lost } = await startTestLog({ applied: entryId(2, 1) });
   assert.match(lost?.reason ?? "", /newest list of the group's members/);
   assert.equal(recovered.recovering, true);
   await wal.close();
 });
 
 test("a log is not treated as lost if its last membership entry is missing because a later leader overwrote it", async () => {
-  const { wal: first } = await start();
+  const { wal: first } = await startTestLog();
   const payload = encodeMembership(bootstrapMembership([replicaId(2)]));
   const said: Entry = { index: logIndex(3), term: term(5), kind: "membership", payload };
   const hardState = { term: term(5), votedFor: replicaId(2) };
   await new Promise<void>((resolve) =>
-    first.write({ hardState, entries: [...entries(1, [1, 1]), said] }, resolve),
+    first.write({ hardState, entries: [...entriesWithTerms(1, [1, 1]), said] }, resolve),
   );
   await writeVote(directory, hardState, said);
   const later = { term: term(6), votedFor: undefined };
   await new Promise<void>((resolve) =>
-    first.write({ hardState: later, entries: entries(3, [4, 4]) }, resolve),
+    first.write({ hardState: later, entries: entriesWithTerms(3, [4, 4]) }, resolve),
   );
   await first.close();
-  const { wal, recovered, lost } = await start();
+  const { wal, recovered, lost } = await startTestLog();
   assert.equal(lost, undefined);
   assert.equal(recovered.lastIndex, 4);
   await wal.close();

@@ -16,11 +16,17 @@ import { DiskSpaceWaiter } from "../wal/disk-full.ts";
 import { isFormatted } from "../wal/format-record.ts";
 import { nextIncarnation } from "../wal/incarnation.ts";
 import type { LogDirectory } from "../wal/log-directory.ts";
-import { formatRecovering, setAside } from "../wal/set-aside.ts";
+import { formatRecovering, quarantineLog } from "../wal/quarantine-log.ts";
 import { type RecoveredLog, WriteAheadLog } from "../wal/write-ahead-log.ts";
 import { clearBehindMark, readBehindMark } from "./behind-mark.ts";
 import type { EmbeddedLogOptions } from "./embedded-log-options.ts";
-import { isMissingFrom, isOlder, readMembershipEntry, readVote, writeVote } from "./vote-record.ts";
+import {
+  isOlderEntry,
+  isVoteMissingFromLog,
+  readMembershipEntry,
+  readVote,
+  writeVote,
+} from "./vote-record.ts";
 
 type LogOptions = Pick<
   EmbeddedLogOptions,
@@ -61,7 +67,7 @@ export async function startLog(options: StartOptions): Promise<StartedLog> {
   };
   let started: StartedLog | undefined;
   const run = async (): Promise<void> => {
-    started = await start({ ...options, onRoom });
+    started = await attemptStart({ ...options, onRoom });
   };
   await new DiskSpaceWaiter().retry(run, () => onRoom(false));
   assert(started !== undefined, "a start that is not cancelled completes");
@@ -73,28 +79,28 @@ export async function startLog(options: StartOptions): Promise<StartedLog> {
  * Reported when the log was lost at an earlier start, because that process may have exited before it could report the
  * loss.
  */
-const earlierLoss = {
+const lossAtEarlierStart = {
   reason: "The log was lost before an earlier start, and the replica has not recovered since.",
   setAside: undefined,
 } as const;
 
 /** One attempt to open the log. It is safe to repeat if the disk fills up half-way through. */
-async function start(options: StartOptions): Promise<StartedLog> {
+async function attemptStart(options: StartOptions): Promise<StartedLog> {
   const { directory, applied, segmentBytes, random } = options;
   try {
     if (!(await isFormatted(directory))) {
       throw new IncompleteLogError("The replica's log is gone: its directory was emptied.");
     }
     const opened = await openLog(options);
-    return { ...opened, lost: opened.recovered.recovering ? earlierLoss : undefined };
+    return { ...opened, lost: opened.recovered.recovering ? lossAtEarlierStart : undefined };
   } catch (error) {
     if (!(error instanceof WalDamaged) && !(error instanceof IncompleteLogError)) throw error;
     if (options.hasNoPeers) {
       const alone = "There is no other replica from which it could be recovered.";
       throw new LostLog(`In ${directory.path}: ${error.message} ${alone}`, error);
     }
-    const kept = await setAside(directory);
-    await formatRecovering(directory, identityOf(options), applied, { segmentBytes, random });
+    const kept = await quarantineLog(directory);
+    await formatRecovering(directory, replicaIdentity(options), applied, { segmentBytes, random });
     const { wal, recovered } = await openWal(options);
     const incarnation = await nextIncarnation(directory);
     return { wal, recovered, incarnation, lost: { reason: error.message, setAside: kept } };
@@ -106,11 +112,11 @@ class IncompleteLogError extends Error {
   override readonly name = "IncompleteLogError";
 }
 
-const identityOf = ({ cluster, id }: StartOptions) => ({ cluster, replica: id });
+const replicaIdentity = ({ cluster, id }: StartOptions) => ({ cluster, replica: id });
 
 function openWal(options: StartOptions): ReturnType<typeof WriteAheadLog.open> {
   const { tailBytes } = logLimits;
-  return WriteAheadLog.open(options.directory, identityOf(options), { ...options, tailBytes });
+  return WriteAheadLog.open(options.directory, replicaIdentity(options), { ...options, tailBytes });
 }
 
 async function openLog(options: StartOptions): Promise<Omit<StartedLog, "lost">> {
@@ -144,12 +150,16 @@ async function reconcileLog(
   const mark = await readMembershipEntry(directory);
   // `mark` identifies the newest membership entry that was written to this log. Its absence is legitimate only if the
   // log contains an entry of a later leader, or shows that the entry was there and was overwritten.
-  if (mark !== undefined && isOlder(endOf(recovered), mark) && isOlder(newestMembership, mark)) {
+  if (
+    mark !== undefined &&
+    isOlderEntry(lastEntryId(recovered), mark) &&
+    isOlderEntry(newestMembership, mark)
+  ) {
     throw new IncompleteLogError(
       "The end of the log is missing, including the newest list of the group's members.",
     );
   }
-  if (voted !== undefined && isMissingFrom(hardState, voted)) {
+  if (voted !== undefined && isVoteMissingFromLog(hardState, voted)) {
     // The vote file has a vote that the log lacks, so the end of the log vanished without a trace. Restore the vote,
     // and treat the log as torn: entries acknowledged after the vote may be lost.
     if (recovered.cut === undefined) await wal.recordCut();
@@ -162,7 +172,7 @@ async function reconcileLog(
     await wal.reset(applied, hardState, recovered.memberships.at(-1)?.members);
     return true;
   }
-  if (containsApplied(recovered, applied)) {
+  if (containsAppliedEntry(recovered, applied)) {
     // Delete an outdated `behind.json`. Otherwise a later loss of the log's end would look like the result of copying a
     // snapshot.
     if (!copying) await clearBehindMark(directory);
@@ -195,10 +205,10 @@ async function hasAppliedCutEntries(
   // The log's membership may be outdated if the store came from a snapshot, which may include membership changes, or if
   // the log ends in another term than the applied entry.
   const isFromSnapshot = copying || (await readBehindMark(directory)) !== undefined;
-  return !isFromSnapshot && endOf(recovered).term === applied.term;
+  return !isFromSnapshot && lastEntryId(recovered).term === applied.term;
 }
 
-function endOf({ base, terms, lastIndex }: RecoveredLog): EntryId {
+function lastEntryId({ base, terms, lastIndex }: RecoveredLog): EntryId {
   return { index: lastIndex, term: terms.at(-1)?.term ?? base.term };
 }
 
@@ -206,7 +216,10 @@ function endOf({ base, terms, lastIndex }: RecoveredLog): EntryId {
  * Whether the log contains the store's last applied entry. Also true if the entry was compacted, or may have been in a
  * torn tail.
  */
-function containsApplied({ base, terms, lastIndex, cut }: RecoveredLog, { index, term }: LogBase): boolean {
+function containsAppliedEntry(
+  { base, terms, lastIndex, cut }: RecoveredLog,
+  { index, term }: LogBase,
+): boolean {
   if (cut !== undefined || index < base.index) return true;
   if (index > lastIndex) return false;
   return (terms.findLast((run) => run.from <= index)?.term ?? base.term) === term;

@@ -18,13 +18,13 @@ import type { HardState } from "../raft/effect.ts";
 import { WalDamaged } from "../wal/damage.ts";
 import type { WalFile } from "../wal/files.ts";
 import type { LogDirectory } from "../wal/log-directory.ts";
-import { readUint64, viewOf, writeUint64 } from "../wal/segment-format.ts";
+import { dataViewOf, readUint64, writeUint64 } from "../wal/segment-format.ts";
 
 const voteFileName = "vote";
 const slotCount = 2;
 /** Each slot fills one disk sector, which is written completely or not at all. */
 const slotBytes = 512;
-const fileBytes = slotCount * slotBytes;
+const voteFileBytes = slotCount * slotBytes;
 
 /**
  * Byte offsets of a slot's fields, which are little-endian:
@@ -34,7 +34,14 @@ const fileBytes = slotCount * slotBytes;
  * - `term`: the current term
  * - `members`, `membersTerm`: index and term of the newest membership entry, or 0
  */
-const fieldOffsets = { checksum: 0, votedFor: 4, write: 8, term: 16, members: 24, membersTerm: 32 } as const;
+const slotFieldOffsets = {
+  checksum: 0,
+  votedFor: 4,
+  write: 8,
+  term: 16,
+  members: 24,
+  membersTerm: 32,
+} as const;
 
 const noMembershipEntry: EntryId = { index: logIndex(0), term: term(0) };
 
@@ -59,14 +66,14 @@ export async function writeVote(
     await directory.sync();
   }
   await directory.withFile(voteFileName, async (file) => {
-    if ((await file.size()) < fileBytes) {
-      await file.pwrite(new Uint8Array(fileBytes), 0);
+    if ((await file.size()) < voteFileBytes) {
+      await file.pwrite(new Uint8Array(voteFileBytes), 0);
       await file.fsync();
     }
     const before = newestVote(await readSlots(file));
     const write = (before?.write ?? 0) + 1;
     const vote = { ...hardState, write, members: members ?? before?.members ?? noMembershipEntry };
-    await file.pwrite(encode(vote), (write % slotCount) * slotBytes);
+    await file.pwrite(encodeSlot(vote), (write % slotCount) * slotBytes);
     await file.fdatasync();
   });
 }
@@ -96,12 +103,12 @@ export async function readMembershipEntry(directory: LogDirectory): Promise<Entr
 }
 
 /** Whether `one` is older than `other`: by term, and within a term by index. */
-export function isOlder(one: EntryId, other: EntryId): boolean {
+export function isOlderEntry(one: EntryId, other: EntryId): boolean {
   return one.term < other.term || (one.term === other.term && one.index < other.index);
 }
 
 /** Whether `voted`, from the vote file, is newer than the log's term and vote. If so, the log has lost its end. */
-export function isMissingFrom(log: HardState, voted: HardState): boolean {
+export function isVoteMissingFromLog(log: HardState, voted: HardState): boolean {
   if (voted.term !== log.term) return voted.term > log.term;
   return voted.votedFor !== undefined && voted.votedFor !== log.votedFor;
 }
@@ -112,38 +119,38 @@ function newestVote(read: readonly (Vote | "empty" | "damaged")[]): Vote | undef
 }
 
 async function readSlots(file: WalFile): Promise<(Vote | "empty" | "damaged")[]> {
-  const bytes = new Uint8Array(fileBytes);
+  const bytes = new Uint8Array(voteFileBytes);
   await file.pread(bytes, 0);
   return Array.from({ length: slotCount }, (_, i) =>
-    decode(bytes.subarray(i * slotBytes, (i + 1) * slotBytes)),
+    decodeSlot(bytes.subarray(i * slotBytes, (i + 1) * slotBytes)),
   );
 }
 
-function encode({ term: inTerm, votedFor, write, members }: Vote): Uint8Array {
+function encodeSlot({ term: inTerm, votedFor, write, members }: Vote): Uint8Array {
   const slot = new Uint8Array(slotBytes);
-  const view = viewOf(slot);
-  view.setUint32(fieldOffsets.votedFor, votedFor === undefined ? 0 : votedFor + 1, true);
-  writeUint64(view, fieldOffsets.write, write);
-  writeUint64(view, fieldOffsets.term, inTerm);
-  writeUint64(view, fieldOffsets.members, members.index);
-  writeUint64(view, fieldOffsets.membersTerm, members.term);
-  view.setUint32(fieldOffsets.checksum, crc32(slot.subarray(fieldOffsets.votedFor)), true);
+  const view = dataViewOf(slot);
+  view.setUint32(slotFieldOffsets.votedFor, votedFor === undefined ? 0 : votedFor + 1, true);
+  writeUint64(view, slotFieldOffsets.write, write);
+  writeUint64(view, slotFieldOffsets.term, inTerm);
+  writeUint64(view, slotFieldOffsets.members, members.index);
+  writeUint64(view, slotFieldOffsets.membersTerm, members.term);
+  view.setUint32(slotFieldOffsets.checksum, crc32(slot.subarray(slotFieldOffsets.votedFor)), true);
   return slot;
 }
 
-function decode(slot: Uint8Array): Vote | "empty" | "damaged" {
+function decodeSlot(slot: Uint8Array): Vote | "empty" | "damaged" {
   if (slot.every((byte) => byte === 0)) return "empty";
-  const view = viewOf(slot);
-  if (view.getUint32(fieldOffsets.checksum, true) !== crc32(slot.subarray(fieldOffsets.votedFor)))
+  const view = dataViewOf(slot);
+  if (view.getUint32(slotFieldOffsets.checksum, true) !== crc32(slot.subarray(slotFieldOffsets.votedFor)))
     return "damaged";
-  const voted = view.getUint32(fieldOffsets.votedFor, true);
+  const voted = view.getUint32(slotFieldOffsets.votedFor, true);
   return {
-    term: term(readUint64(view, fieldOffsets.term)),
+    term: term(readUint64(view, slotFieldOffsets.term)),
     votedFor: voted === 0 ? undefined : replicaId(voted - 1),
-    write: readUint64(view, fieldOffsets.write),
+    write: readUint64(view, slotFieldOffsets.write),
     members: {
-      index: logIndex(readUint64(view, fieldOffsets.members)),
-      term: term(readUint64(view, fieldOffsets.membersTerm)),
+      index: logIndex(readUint64(view, slotFieldOffsets.members)),
+      term: term(readUint64(view, slotFieldOffsets.membersTerm)),
     },
   };
 }

@@ -7,22 +7,23 @@ import { bootstrapLog } from "./bootstrap-log.ts";
 import { checkHistory } from "./check-history.ts";
 import { MemoryEngine } from "./memory-engine.test-support.ts";
 
-const entry = (index: number, of: number) => ({ index: logIndex(index), term: term(of) });
-const lost = (message: RegExp) => (error: unknown) => error instanceof LostLog && message.test(error.message);
+const entryId = (index: number, of: number) => ({ index: logIndex(index), term: term(of) });
+const isLostLogMatching = (message: RegExp) => (error: unknown) =>
+  error instanceof LostLog && message.test(error.message);
 
 test("checkHistory throws LostLog if the external log is gone, belongs to another market, or lacks the replica's last applied entry", async () => {
   const shared = new MemoryEngine();
   const engine = shared.connect();
-  await assert.rejects(checkHistory(engine, "ours", entry(0, 0)), lost(/is gone/));
-  await bootstrapLog(engine, "ours", entry(5, 2));
+  await assert.rejects(checkHistory(engine, "ours", entryId(0, 0)), isLostLogMatching(/is gone/));
+  await bootstrapLog(engine, "ours", entryId(5, 2));
   const record = present(shared.record, "a record");
   const chunk = { first: logIndex(6), term: term(3), payloads: [new Uint8Array(1)], bytesBefore: 0 };
   shared.write({ ...record, sequence: 2, last: logIndex(6) }, chunk);
-  for (const applied of [entry(0, 0), entry(4, 1), entry(5, 2), entry(6, 3)])
+  for (const applied of [entryId(0, 0), entryId(4, 1), entryId(5, 2), entryId(6, 3)])
     await checkHistory(engine, "ours", applied);
-  await assert.rejects(checkHistory(engine, "ours", entry(7, 3)), lost(/ends before entry 7/));
-  await assert.rejects(checkHistory(engine, "ours", entry(6, 2)), lost(/differs at entry 6/));
-  await assert.rejects(checkHistory(engine, "theirs", entry(5, 2)), lost(/another market/));
+  await assert.rejects(checkHistory(engine, "ours", entryId(7, 3)), isLostLogMatching(/ends before entry 7/));
+  await assert.rejects(checkHistory(engine, "ours", entryId(6, 2)), isLostLogMatching(/differs at entry 6/));
+  await assert.rejects(checkHistory(engine, "theirs", entryId(5, 2)), isLostLogMatching(/another market/));
 });
 
 test("bootstrapping replaces an existing log only if that log never had a leader", async () => {

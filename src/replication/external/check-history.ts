@@ -6,7 +6,7 @@ import { type Engine, type LogRecord, lastIndexOf } from "./port/engine.ts";
 
 const possibleCausesText =
   "That database has lost data or was restored from a backup, or the --log address points to a different log.";
-const divergedAdvice =
+const divergedLogAdvice =
   "Other replicas have gone on using that log, so they and this replica may each have orders that the other lacks. Compare their outputs of `bazaar export NAME`.";
 
 export const isOtherMarketsLog = (record: LogRecord, cluster: string): boolean =>
@@ -27,13 +27,13 @@ export async function checkHistory(engine: Engine, cluster: string, applied: Ent
   if (index < base.index || index === 0) return record;
   const which = `entry ${index}, which this replica has applied. ${possibleCausesText}`;
   if (index > last) throw new LostLog(`The log in etcd or PostgreSQL ends before ${which}`);
-  const found = index === base.index ? base.term : await termAt(engine, index);
+  const found = index === base.index ? base.term : await readTermAt(engine, index);
   if (found !== applied.term)
-    throw new LostLog(`The log in etcd or PostgreSQL differs at ${which} ${divergedAdvice}`);
+    throw new LostLog(`The log in etcd or PostgreSQL differs at ${which} ${divergedLogAdvice}`);
   return record;
 }
 
-async function termAt(engine: Engine, index: number): Promise<Term> {
+async function readTermAt(engine: Engine, index: number): Promise<Term> {
   const [chunk] = await engine.chunks(logIndex(index - 1), 1);
   if (chunk !== undefined && chunk.first <= index && lastIndexOf(chunk) >= index) return chunk.term;
   // This is not proof of a lost log: the server that answered may not have the entry yet, or the leader may have just

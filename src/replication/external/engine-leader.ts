@@ -29,28 +29,28 @@ export interface EngineLeaderHost {
 export class EngineLeader {
   readonly term: Term;
   /** The index of the last entry that earlier leaders wrote. */
-  readonly inherited: LogIndex;
+  readonly inheritedIndex: LogIndex;
   readonly #host: EngineLeaderHost;
   readonly #leases = new LeaseBook();
   readonly #formerLeasesExpireAt: number;
-  readonly #heartbeat: NodeJS.Timeout;
-  #nextExpiry: NodeJS.Timeout | undefined;
+  readonly #heartbeatTimer: NodeJS.Timeout;
+  #leaseExpiryTimer: NodeJS.Timeout | undefined;
   /**
    * Pending while a new commit index (`released`) waits to be sent along with the next write of entries. If none comes
    * in time, this timer writes the index alone.
    */
-  #publishing: NodeJS.Timeout | undefined;
+  #publishTimer: NodeJS.Timeout | undefined;
   /** Payloads that were appended but are not yet written to the engine. */
-  #queue: Uint8Array[] = [];
-  #last: LogIndex;
+  #unwrittenPayloads: Uint8Array[] = [];
+  #lastIndex: LogIndex;
   /** The index of the newest entry that etcd or PostgreSQL has certainly stored. */
-  #durable: LogIndex;
-  #released: LogIndex;
+  #durableIndex: LogIndex;
+  #releasedIndex: LogIndex;
   /** When the newest successful write was sent. */
   #confirmedAt: number;
-  #scheduled = false;
+  #isWriteScheduled = false;
   /** Resolves when the current write has ended. */
-  #writing: Promise<unknown> | undefined;
+  #writeInProgress: Promise<unknown> | undefined;
   #ended = false;
 
   /**
@@ -60,20 +60,20 @@ export class EngineLeader {
   constructor(host: EngineLeaderHost, record: LogRecord, sentAt: number, leasesEnded: boolean) {
     this.#host = host;
     this.term = record.term;
-    this.inherited = record.last;
-    this.#last = record.last;
-    this.#durable = record.last;
-    this.#released = record.released;
+    this.inheritedIndex = record.last;
+    this.#lastIndex = record.last;
+    this.#durableIndex = record.last;
+    this.#releasedIndex = record.released;
     this.#confirmedAt = sentAt;
     const waitMs = leasesEnded ? 0 : engineTimes.leaseMs * leaseTimes.driftMargin;
     this.#formerLeasesExpireAt = performance.now() + waitMs;
-    this.#heartbeat = setInterval(() => this.#tick(), engineTimes.heartbeatMs / 2);
-    this.#release();
+    this.#heartbeatTimer = setInterval(() => this.#tick(), engineTimes.heartbeatMs / 2);
+    this.#releaseEntries();
   }
 
   /** The index of the newest appended entry, whether or not it has been written to etcd or PostgreSQL. */
-  get last(): LogIndex {
-    return this.#last;
+  get lastIndex(): LogIndex {
+    return this.#lastIndex;
   }
 
   /** How long this leader has gone without a successful write to the engine. */
@@ -82,29 +82,29 @@ export class EngineLeader {
   }
 
   append(payload: Uint8Array): LogIndex {
-    this.#last = logIndex(this.#last + 1);
-    this.#queue.push(payload);
-    this.#schedule();
-    return this.#last;
+    this.#lastIndex = logIndex(this.#lastIndex + 1);
+    this.#unwrittenPayloads.push(payload);
+    this.#scheduleWrite();
+    return this.#lastIndex;
   }
 
-  grant(holder: number, fresh: boolean): number | undefined {
+  grantLease(holder: number, fresh: boolean): number | undefined {
     const now = performance.now();
     // Grant no lease until all entries of former leaders are committed here. Otherwise the holder could start from a
     // state that lacks an entry which a former leader has already committed.
-    if (this.#ended || this.#released < this.inherited) return undefined;
+    if (this.#ended || this.#releasedIndex < this.inheritedIndex) return undefined;
     const remainingMs = this.#confirmedAt + engineTimes.leaseMs - now;
-    return this.#leases.grant(holder, fresh, remainingMs, now, this.#last) ? remainingMs : undefined;
+    return this.#leases.grant(holder, fresh, remainingMs, now, this.#lastIndex) ? remainingMs : undefined;
   }
 
   acknowledge(holder: number, through: LogIndex): void {
     this.#leases.acknowledge(holder, through);
-    this.#release();
+    this.#releaseEntries();
   }
 
   endLease(holder: number): void {
     this.#leases.end(holder);
-    this.#release();
+    this.#releaseEntries();
   }
 
   /**
@@ -113,16 +113,16 @@ export class EngineLeader {
    */
   async trim(point: TrimPoint): Promise<boolean> {
     // Keep this wait inline. In a separate async function, another write could begin before the caller resumes.
-    while (this.#writing !== undefined) await this.#writing;
+    while (this.#writeInProgress !== undefined) await this.#writeInProgress;
     return !this.#ended && (await this.#write(undefined, point));
   }
 
   /** Stops acting as leader. Appended entries that have not been written yet are dropped. */
   end(): void {
     this.#ended = true;
-    clearInterval(this.#heartbeat);
-    clearTimeout(this.#nextExpiry);
-    clearTimeout(this.#publishing);
+    clearInterval(this.#heartbeatTimer);
+    clearTimeout(this.#leaseExpiryTimer);
+    clearTimeout(this.#publishTimer);
   }
 
   /**
@@ -132,11 +132,15 @@ export class EngineLeader {
   async resign(): Promise<void> {
     if (this.#ended) return;
     this.end();
-    while (this.#writing !== undefined) await this.#writing;
-    if (!this.#isCurrent) return;
+    while (this.#writeInProgress !== undefined) await this.#writeInProgress;
+    if (!this.#ownsNewestRecord) return;
     const now = performance.now();
     const leasesEnded = now >= this.#formerLeasesExpireAt && this.#leases.nextExpiry(now) === undefined;
-    await this.#host.writer.write(this.#record({ leader: undefined, leasesEnded }), undefined, () => true);
+    await this.#host.writer.write(
+      this.#buildNextRecord({ leader: undefined, leasesEnded }),
+      undefined,
+      () => true,
+    );
   }
 
   /**
@@ -144,9 +148,9 @@ export class EngineLeader {
    * durable. That is false if a write that was given up took effect after all. The leader may write the next record
    * only while this is true.
    */
-  get #isCurrent(): boolean {
+  get #ownsNewestRecord(): boolean {
     const { newest } = this.#host.writer;
-    return newest.term === this.term && newest.last === this.#durable;
+    return newest.term === this.term && newest.last === this.#durableIndex;
   }
 
   #tick(): void {
@@ -157,57 +161,58 @@ export class EngineLeader {
    * Defers the next write to the end of this turn of the event loop. By then, the last write's commit has let waiting
    * commands into the queue, so they join the next write instead of the one after it.
    */
-  #schedule(): void {
-    if (this.#scheduled || this.#writing !== undefined || this.#ended) return;
-    this.#scheduled = true;
+  #scheduleWrite(): void {
+    if (this.#isWriteScheduled || this.#writeInProgress !== undefined || this.#ended) return;
+    this.#isWriteScheduled = true;
     setImmediate(() => {
-      this.#scheduled = false;
-      if (this.#writing !== undefined || this.#ended) return;
-      if (this.#queue.length > 0 || this.unconfirmedMs >= engineTimes.heartbeatMs) this.#writeNext();
-      else if (this.#released > this.#host.writer.newest.released)
-        this.#publishing ??= setTimeout(() => this.#writeNext(), engineTimes.publishMs);
+      this.#isWriteScheduled = false;
+      if (this.#writeInProgress !== undefined || this.#ended) return;
+      if (this.#unwrittenPayloads.length > 0 || this.unconfirmedMs >= engineTimes.heartbeatMs)
+        this.#writeNext();
+      else if (this.#releasedIndex > this.#host.writer.newest.released)
+        this.#publishTimer ??= setTimeout(() => this.#writeNext(), engineTimes.publishMs);
     });
   }
 
   #writeNext(): void {
-    if (this.#writing === undefined && !this.#ended) void this.#write(this.#nextChunk(), {});
+    if (this.#writeInProgress === undefined && !this.#ended) void this.#write(this.#nextChunk(), {});
   }
 
   #nextChunk(): Chunk | undefined {
     let bytes = 0;
     let count = 0;
-    for (; count < Math.min(this.#queue.length, engineLimits.chunkEntries); count++) {
-      const { length } = this.#queue[count] as Uint8Array;
+    for (; count < Math.min(this.#unwrittenPayloads.length, engineLimits.chunkEntries); count++) {
+      const { length } = this.#unwrittenPayloads[count] as Uint8Array;
       if (count > 0 && bytes + length > engineLimits.chunkBytes) break;
       bytes += length;
     }
     if (count === 0) return undefined;
-    const payloads = this.#queue.slice(0, count);
-    this.#queue = this.#queue.slice(count);
+    const payloads = this.#unwrittenPayloads.slice(0, count);
+    this.#unwrittenPayloads = this.#unwrittenPayloads.slice(count);
     const bytesBefore = this.#host.writer.newest.bytes;
-    return { first: logIndex(this.#durable + 1), term: this.term, payloads, bytesBefore };
+    return { first: logIndex(this.#durableIndex + 1), term: this.term, payloads, bytesBefore };
   }
 
   async #write(chunk: Chunk | undefined, changes: Partial<LogRecord>): Promise<boolean> {
     const { writer } = this.#host;
-    assert(this.#writing === undefined, "the leader writes one record at a time");
-    clearTimeout(this.#publishing);
-    this.#publishing = undefined;
+    assert(this.#writeInProgress === undefined, "the leader writes one record at a time");
+    clearTimeout(this.#publishTimer);
+    this.#publishTimer = undefined;
     const sentAt = performance.now();
     const size = chunk?.payloads.reduce((sum, { length }) => sum + length, 0) ?? 0;
-    const last = logIndex(this.#durable + (chunk?.payloads.length ?? 0));
-    const record = this.#record(changes, last, size);
-    const writing = this.#isCurrent
-      ? writer.write(record, chunk, () => this.#isCutOff())
+    const last = logIndex(this.#durableIndex + (chunk?.payloads.length ?? 0));
+    const record = this.#buildNextRecord(changes, last, size);
+    const writing = this.#ownsNewestRecord
+      ? writer.write(record, chunk, () => this.#shouldGiveUpWrite())
       : Promise.resolve(false);
-    this.#writing = writing;
+    this.#writeInProgress = writing;
     const done = await writing;
-    this.#writing = undefined;
+    this.#writeInProgress = undefined;
     if (done) {
       this.#confirmedAt = sentAt;
-      this.#durable = last;
-      this.#release();
-      this.#schedule();
+      this.#durableIndex = last;
+      this.#releaseEntries();
+      this.#scheduleWrite();
     } else if (!this.#ended) {
       this.end();
       this.#host.onDeposed();
@@ -215,18 +220,18 @@ export class EngineLeader {
     return done;
   }
 
-  #isCutOff(): boolean {
+  #shouldGiveUpWrite(): boolean {
     return this.#ended || this.unconfirmedMs > engineTimes.unconfirmedMs;
   }
 
   /** Builds the next log record to write: a copy of the newest one, with this leader's progress and with `changes`. */
-  #record(changes: Partial<LogRecord>, last = this.#durable, size = 0): LogRecord {
+  #buildNextRecord(changes: Partial<LogRecord>, last = this.#durableIndex, size = 0): LogRecord {
     const before = this.#host.writer.newest;
     return {
       ...before,
       sequence: before.sequence + 1,
       last,
-      released: this.#released,
+      released: this.#releasedIndex,
       bytes: before.bytes + size,
       ...changes,
     };
@@ -236,20 +241,20 @@ export class EngineLeader {
    * Commits the durable entries that all lease holders have acknowledged. If a lease blocks further entries, tries
    * again when that lease expires.
    */
-  #release(): void {
+  #releaseEntries(): void {
     if (this.#ended) return;
     const now = performance.now();
     const isWaiting = now < this.#formerLeasesExpireAt;
-    const limit = isWaiting ? this.#released : this.#leases.limit(this.#durable, now);
-    if (limit > this.#released) {
-      this.#released = limit;
+    const limit = isWaiting ? this.#releasedIndex : this.#leases.acknowledgedThrough(this.#durableIndex, now);
+    if (limit > this.#releasedIndex) {
+      this.#releasedIndex = limit;
       this.#host.onReleased(limit);
-      this.#schedule();
+      this.#scheduleWrite();
     }
-    clearTimeout(this.#nextExpiry);
-    if (this.#released === this.#durable) return;
+    clearTimeout(this.#leaseExpiryTimer);
+    if (this.#releasedIndex === this.#durableIndex) return;
     const expiry = isWaiting ? this.#formerLeasesExpireAt : this.#leases.nextExpiry(now);
     if (expiry !== undefined)
-      this.#nextExpiry = setTimeout(() => this.#release(), Math.max(1, expiry - now + 1));
+      this.#leaseExpiryTimer = setTimeout(() => this.#releaseEntries(), Math.max(1, expiry - now + 1));
   }
 }

@@ -1,9 +1,9 @@
 import { seededRandom } from "../../lib/random.ts";
-import { describeLog } from "../log/conformance.test-support.ts";
+import { describeLogConformance } from "../log/conformance.test-support.ts";
 import { openLogGroup } from "./log-group.test-support.ts";
 import { MemoryEngine, type NetworkFaults } from "./memory-engine.test-support.ts";
 
-function overMemory(faults?: NetworkFaults) {
+function memoryEngineConnector(faults?: NetworkFaults) {
   const shared = new MemoryEngine();
   return () => {
     const connection = shared.connect(faults);
@@ -16,6 +16,8 @@ function overMemory(faults?: NetworkFaults) {
   };
 }
 
-describeLog("the engine log", () => openLogGroup(overMemory()));
+describeLogConformance("the engine log", () => openLogGroup(memoryEngineConnector()));
 const badNetwork = { random: seededRandom(7), delayMs: 5, loss: 0.05 };
-describeLog("the engine log on a bad network", () => openLogGroup(overMemory(badNetwork)));
+describeLogConformance("the engine log on a bad network", () =>
+  openLogGroup(memoryEngineConnector(badNetwork)),
+);

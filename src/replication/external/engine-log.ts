@@ -22,7 +22,7 @@ import { type ObservedEngine, observeEngine } from "./observed-engine.ts";
 import type { Engine, LogRecord } from "./port/engine.ts";
 import { engineLimits, engineTimes } from "./port/engine-times.ts";
 import { RecordWriter } from "./record-writer.ts";
-import { trimPoint } from "./trim-point.ts";
+import { findTrimPoint } from "./trim-point.ts";
 
 export interface EngineLogOptions {
   /** The driver for etcd or PostgreSQL. Closing the log also closes the driver. */
@@ -73,37 +73,37 @@ export type EngineLogEvent =
   | { readonly kind: "engine-refuses"; readonly reason: string };
 
 const tickMs = 50;
-const progressPrefix = "progress/";
+const progressKeyPrefix = "progress/";
 
 export class EngineLog implements OperatedLog {
   readonly #options: OpenedOptions;
   readonly #writer: RecordWriter;
   readonly #pendingAppends = new PendingAppends();
   readonly #reader: EngineReader;
-  readonly #ticker: NodeJS.Timeout;
+  readonly #tickTimer: NodeJS.Timeout;
   #endWatch: () => void;
   #leader: EngineLeader | undefined;
   #leadership: Leadership;
-  #listener: (leadership: Leadership) => void = () => {};
+  #leadershipListener: (leadership: Leadership) => void = () => {};
   /**
    * How long the leader must be silent before this replica tries to take over. It is randomized, like Raft's election
    * timeout.
    */
-  #patienceMs: number;
+  #takeOverTimeoutMs: number;
   #busy = false;
   #polledAt = performance.now();
   #trimmedAt = performance.now();
   /** When this replica last resigned as leader to let a fitter replica lead. */
-  #gaveWayAt = Number.NEGATIVE_INFINITY;
+  #lastResignedAt = Number.NEGATIVE_INFINITY;
   /**
    * The queued check of whether this replica still leads. All read barriers that are requested before the check starts
    * share it.
    */
-  #nextCheck: Promise<boolean> | undefined;
-  #check: Promise<unknown> = Promise.resolve();
-  #published = logIndex(0);
+  #nextLeadershipCheck: Promise<boolean> | undefined;
+  #currentLeadershipCheck: Promise<unknown> = Promise.resolve();
+  #publishedProgress = logIndex(0);
   #members: readonly ReplicaId[];
-  #readerHasRoom = true;
+  #storeHasDiskSpace = true;
   #engineProblem: string | undefined;
   #closed = false;
 
@@ -112,16 +112,16 @@ export class EngineLog implements OperatedLog {
     const { engine, applied, members, onEvent } = options;
     this.#members = members;
     this.#writer = new RecordWriter(engine, newest, {
-      news: (record) => this.#news(record),
+      news: (record) => this.#onNewRecord(record),
       reachable: (isReachable) => onEvent({ kind: isReachable ? "engine-found" : "engine-lost" }),
-      wentBack: () => this.#wentBack(),
+      wentBack: () => this.#onEngineDataLoss(),
     });
     this.#reader = new EngineReader(engine, this.#writer, this.#pendingAppends, logIndex(applied.index + 1));
-    this.#patienceMs = this.#randomPatience();
+    this.#takeOverTimeoutMs = this.#randomTakeOverTimeoutMs();
     this.#leadership = { term: term(0), leader: undefined, leading: false };
-    this.#news(newest);
-    this.#endWatch = this.#watch();
-    this.#ticker = setInterval(() => this.#tick(), tickMs);
+    this.#onNewRecord(newest);
+    this.#endWatch = this.#watchRecords();
+    this.#tickTimer = setInterval(() => this.#tick(), tickMs);
   }
 
   /**
@@ -157,7 +157,7 @@ export class EngineLog implements OperatedLog {
   }
 
   get lastIndex(): LogIndex {
-    return this.#leader?.last ?? this.#writer.newest.last;
+    return this.#leader?.lastIndex ?? this.#writer.newest.last;
   }
 
   get behind(): LogIndex | undefined {
@@ -179,7 +179,7 @@ export class EngineLog implements OperatedLog {
   readonly writePendingMs = 0;
 
   get hasRoom(): boolean {
-    return this.#readerHasRoom;
+    return this.#storeHasDiskSpace;
   }
 
   get engineProblem(): string | undefined {
@@ -191,7 +191,7 @@ export class EngineLog implements OperatedLog {
   }
 
   get stats(): OperatedLog["stats"] {
-    return { bytes: this.#writer.keptBytes, writes: this.#writer.durations.counts() };
+    return { bytes: this.#writer.keptBytes, writes: this.#writer.writeDurations.counts() };
   }
 
   setMembers(members: readonly ReplicaId[]): void {
@@ -200,12 +200,12 @@ export class EngineLog implements OperatedLog {
 
   /** Reports whether the store's disk has free space. A leader without free space resigns. */
   setReaderHasRoom(room: boolean): void {
-    this.#readerHasRoom = room;
+    this.#storeHasDiskSpace = room;
     if (!room && this.#leader !== undefined) void this.#resign(this.#leader);
   }
 
   readonly leases: Leases = {
-    grant: (holder, fresh) => this.#leader?.grant(holder, fresh),
+    grant: (holder, fresh) => this.#leader?.grantLease(holder, fresh),
     acknowledge: (holder, through) => this.#leader?.acknowledge(holder, through),
     end: (holder) => this.#leader?.endLease(holder),
     // Leases are never recalled: leadership changes only when the leader stops, and its connections to lease holders
@@ -214,7 +214,7 @@ export class EngineLog implements OperatedLog {
   };
 
   onLeadership(listener: (leadership: Leadership) => void): void {
-    this.#listener = listener;
+    this.#leadershipListener = listener;
   }
 
   append(payload: Uint8Array, fence: Term, token: number): LogIndex {
@@ -227,7 +227,7 @@ export class EngineLog implements OperatedLog {
       );
     const index = leader.append(payload);
     this.#pendingAppends.add(index, { term: fence, token, bytes: payload.length });
-    this.#reader.add({ index, term: fence, payload });
+    this.#reader.cacheOwnEntry({ index, term: fence, payload });
     return index;
   }
 
@@ -246,7 +246,7 @@ export class EngineLog implements OperatedLog {
         "The database that keeps the log (etcd or PostgreSQL) does not answer.",
       );
     const { released } = this.#reader;
-    return released > leader.inherited ? released : leader.inherited;
+    return released > leader.inheritedIndex ? released : leader.inheritedIndex;
   }
 
   committed(after: LogIndex): AsyncIterable<readonly CommittedEntry[]> {
@@ -261,21 +261,21 @@ export class EngineLog implements OperatedLog {
    * Resolves when etcd or PostgreSQL is confirmed to have `entry`, or when this log is closed. Call it before using a
    * snapshot copied from another replica, which may not have noticed yet that the entry was lost.
    */
-  async confirm(entry: EntryId): Promise<void> {
+  async confirmEntryExists(entry: EntryId): Promise<void> {
     const { engine, cluster } = this.#options;
     while (!this.#closed) {
       try {
         await checkHistory(engine, cluster, entry);
         return;
       } catch (error) {
-        if (error instanceof LostLog) this.#wentBack();
+        if (error instanceof LostLog) this.#onEngineDataLoss();
         else await sleep(engineTimes.retryMs);
       }
     }
   }
 
   restore(index: LogIndex): Promise<void> {
-    this.#reader.restored(index);
+    this.#reader.recordSnapshotInstalled(index);
     return Promise.resolve();
   }
 
@@ -284,9 +284,9 @@ export class EngineLog implements OperatedLog {
    * removes old entries based on what all replicas have published.
    */
   compact(through: LogIndex): void {
-    if (this.#closed || through <= this.#published) return;
-    this.#published = through;
-    const key = `${progressPrefix}${this.#options.id}`;
+    if (this.#closed || through <= this.#publishedProgress) return;
+    this.#publishedProgress = through;
+    const key = `${progressKeyPrefix}${this.#options.id}`;
     // If this fails, the log keeps entries longer than necessary, until the next compaction.
     this.#options.engine.putRecord(key, `${through}`).catch(() => undefined);
   }
@@ -294,7 +294,7 @@ export class EngineLog implements OperatedLog {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    clearInterval(this.#ticker);
+    clearInterval(this.#tickTimer);
     this.#endWatch();
     this.#reader.close();
     if (this.#leader !== undefined) await this.#resign(this.#leader);
@@ -305,7 +305,7 @@ export class EngineLog implements OperatedLog {
   /**
    * Called when etcd or PostgreSQL turns out to have lost data. Stops all work immediately, and writes nothing more.
    */
-  #wentBack(): void {
+  #onEngineDataLoss(): void {
     this.#writer.close();
     if (this.#leader !== undefined) this.#stopLeading(this.#leader);
     void this.close();
@@ -323,13 +323,13 @@ export class EngineLog implements OperatedLog {
    * read is always sent after this call, so that it is fresh: calls made while a read is in flight share the next read.
    */
   #checkLeadership(): Promise<boolean> {
-    this.#nextCheck ??= this.#check.then(() => {
-      this.#nextCheck = undefined;
+    this.#nextLeadershipCheck ??= this.#currentLeadershipCheck.then(() => {
+      this.#nextLeadershipCheck = undefined;
       const check = this.#readUntilAnswered();
-      this.#check = check;
+      this.#currentLeadershipCheck = check;
       return check;
     });
-    return this.#nextCheck;
+    return this.#nextLeadershipCheck;
   }
 
   async #readUntilAnswered(): Promise<boolean> {
@@ -345,27 +345,27 @@ export class EngineLog implements OperatedLog {
    * Subscribes to new log records, and returns a function that unsubscribes. Only followers subscribe. A leader would
    * just get its own records back, and learns from its next write whether it still leads.
    */
-  #watch(): () => void {
-    return this.#options.engine.watch((record) => this.#writer.see(record));
+  #watchRecords(): () => void {
+    return this.#options.engine.watch((record) => this.#writer.observeRecord(record));
   }
 
   /** Handles a new log record that another replica has written. */
-  #news(record: LogRecord): void {
+  #onNewRecord(record: LogRecord): void {
     // Detect a rolled-back log even if the record looks new: another replica may have led on that log before this one
     // noticed the rollback.
     if (record.last < this.#reader.released || isOtherMarketsLog(record, this.#options.cluster)) {
-      this.#wentBack();
+      this.#onEngineDataLoss();
       return;
     }
-    this.#patienceMs = this.#randomPatience();
+    this.#takeOverTimeoutMs = this.#randomTakeOverTimeoutMs();
     if (this.#leader !== undefined) this.#stopLeading(this.#leader);
     // Entries that this replica appended as leader, but that are not in the log by now, will never be committed.
     this.#pendingAppends.forgetFrom(logIndex(record.last + 1));
     this.#reader.release(record.released);
-    this.#announce();
+    this.#announceLeadership();
   }
 
-  #randomPatience(): number {
+  #randomTakeOverTimeoutMs(): number {
     return engineTimes.silenceMs + this.#options.random() * engineTimes.silenceSpreadMs;
   }
 
@@ -379,26 +379,26 @@ export class EngineLog implements OperatedLog {
     if (this.#leader !== undefined) {
       if (
         fitness === "unfit" ||
-        (!isSuited && performance.now() - this.#gaveWayAt > engineTimes.giveWayAgainMs)
+        (!isSuited && performance.now() - this.#lastResignedAt > engineTimes.giveWayAgainMs)
       ) {
-        this.#gaveWayAt = performance.now();
+        this.#lastResignedAt = performance.now();
         void this.#resign(this.#leader);
       } else if (performance.now() - this.#trimmedAt >= engineTimes.trimMs)
-        void this.#exclusively(() => this.#trim());
+        void this.#runExclusively(() => this.#trimLog());
       return;
     }
     // A replica that lags or is hard to reach waits longer before taking over, so it leads only if no other replica
     // does.
-    const isReady = isSuited && this.#readerHasRoom;
-    const patienceMs = this.#patienceMs + (isReady ? 0 : 2 * engineTimes.silenceMs);
+    const isReady = isSuited && this.#storeHasDiskSpace;
+    const patienceMs = this.#takeOverTimeoutMs + (isReady ? 0 : 2 * engineTimes.silenceMs);
     const isVacant = newest.leader === undefined;
     if (fitness !== "unfit" && silentMs >= (isVacant ? patienceMs - engineTimes.silenceMs : patienceMs))
-      void this.#exclusively(() => this.#takeOver());
+      void this.#runExclusively(() => this.#takeOver());
     else if (performance.now() - this.#polledAt >= engineTimes.pollMs && silentMs >= engineTimes.pollMs)
-      void this.#exclusively(() => this.#poll());
+      void this.#runExclusively(() => this.#poll());
   }
 
-  async #exclusively(act: () => Promise<unknown>): Promise<void> {
+  async #runExclusively(act: () => Promise<unknown>): Promise<void> {
     this.#busy = true;
     try {
       await act();
@@ -429,7 +429,7 @@ export class EngineLog implements OperatedLog {
     };
     const isCutOff = (): boolean => this.#closed || performance.now() - sentAt > engineTimes.silenceMs;
     if (!(await this.#writer.write(record, undefined, isCutOff)) || this.#closed) return;
-    this.#patienceMs = this.#randomPatience();
+    this.#takeOverTimeoutMs = this.#randomTakeOverTimeoutMs();
     this.#pendingAppends.forgetFrom(logIndex(record.last + 1));
     const own: EngineLeader = new EngineLeader(
       {
@@ -443,16 +443,16 @@ export class EngineLog implements OperatedLog {
     );
     this.#leader = own;
     this.#endWatch();
-    this.#announce();
+    this.#announceLeadership();
   }
 
   #stopLeading(leader: EngineLeader): void {
     if (this.#leader !== leader) return;
     leader.end();
     this.#leader = undefined;
-    if (!this.#closed) this.#endWatch = this.#watch();
-    this.#reader.forgetOwn();
-    this.#announce();
+    if (!this.#closed) this.#endWatch = this.#watchRecords();
+    this.#reader.dropOwnEntries();
+    this.#announceLeadership();
   }
 
   #currentLeadership(): Leadership {
@@ -463,27 +463,27 @@ export class EngineLog implements OperatedLog {
     return { term: current, leader: leader === this.#options.id && !leading ? undefined : leader, leading };
   }
 
-  #announce(): void {
+  #announceLeadership(): void {
     const before = this.#leadership;
     const now = this.#currentLeadership();
     if (before.term === now.term && before.leader === now.leader && before.leading === now.leading) return;
     this.#leadership = now;
     const role = now.leading ? "leader" : "follower";
     this.#options.onEvent({ kind: "role-changed", role, term: now.term, leader: now.leader });
-    this.#listener(now);
+    this.#leadershipListener(now);
   }
 
   /** Removes old log entries that the replicas no longer need. */
-  async #trim(): Promise<void> {
+  async #trimLog(): Promise<void> {
     this.#trimmedAt = performance.now();
     const { engine, keptBytes, onEvent } = this.#options;
     const leader = this.#leader;
     const record = this.#writer.newest;
     if (leader === undefined) return;
     try {
-      const known = await engine.records(progressPrefix);
-      const progress = this.#members.map((id) => Number(known.get(`${progressPrefix}${id}`) ?? 0));
-      const point = await trimPoint(engine, record, progress, keptBytes);
+      const known = await engine.records(progressKeyPrefix);
+      const progress = this.#members.map((id) => Number(known.get(`${progressKeyPrefix}${id}`) ?? 0));
+      const point = await findTrimPoint(engine, record, progress, keptBytes);
       if (point !== undefined && !(await leader.trim(point))) return;
       // Delete even if the log's start has not moved: an earlier leader may have stopped before it deleted its trimmed
       // entries.

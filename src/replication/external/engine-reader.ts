@@ -12,12 +12,12 @@ import { engineLimits, engineTimes } from "./port/engine-times.ts";
 import type { RecordWriter } from "./record-writer.ts";
 
 /** A replica that has this many committed entries still to apply lets other replicas lead. */
-const lagMax = 1_000;
+const applyLagEntriesMax = 1_000;
 /**
  * A replica also lets others lead if applying one batch of entries takes longer than this, because then its disk hangs
  * or is very slow.
  */
-const stuckMs = 1_000;
+const stuckConsumerMs = 1_000;
 
 export class EngineReader {
   readonly #engine: Engine;
@@ -27,14 +27,14 @@ export class EngineReader {
    * Undelivered entries that this replica appended as leader, cached so that it need not read them back from etcd or
    * PostgreSQL.
    */
-  #own: LogEntry[] = [];
-  #next: LogIndex;
-  #released = logIndex(0);
-  #behind: LogIndex | undefined;
-  #more: PromiseWithResolvers<void> = Promise.withResolvers();
+  #ownEntries: LogEntry[] = [];
+  #nextIndex: LogIndex;
+  #releasedIndex = logIndex(0);
+  #snapshotNeededThrough: LogIndex | undefined;
+  #moreEntriesAvailable: PromiseWithResolvers<void> = Promise.withResolvers();
   #isReading = false;
   /** When the consumer was handed the batch of entries that it is still applying. `undefined` between batches. */
-  #givenAt: number | undefined;
+  #batchDeliveredAt: number | undefined;
   #closed = false;
 
   /** `next` is the index of the first entry that the store has not applied. */
@@ -42,64 +42,69 @@ export class EngineReader {
     this.#engine = engine;
     this.#writer = writer;
     this.#pendingAppends = pendingAppends;
-    this.#next = next;
+    this.#nextIndex = next;
   }
 
   /** The commit index: entries up to here may be delivered. */
   get released(): LogIndex {
-    return this.#released;
+    return this.#releasedIndex;
   }
 
   /** The index that a snapshot must include, if this member needs one (see `ReplicatedLog`). */
   get behind(): LogIndex | undefined {
-    return this.#behind;
+    return this.#snapshotNeededThrough;
   }
 
   get keepsUp(): boolean {
-    const isStuck = this.#givenAt !== undefined && performance.now() - this.#givenAt > stuckMs;
-    return !isStuck && this.#behind === undefined && this.#released - this.#next < lagMax;
+    const isStuck =
+      this.#batchDeliveredAt !== undefined && performance.now() - this.#batchDeliveredAt > stuckConsumerMs;
+    return (
+      !isStuck &&
+      this.#snapshotNeededThrough === undefined &&
+      this.#releasedIndex - this.#nextIndex < applyLagEntriesMax
+    );
   }
 
   release(through: LogIndex): void {
-    if (through <= this.#released) return;
-    this.#released = through;
+    if (through <= this.#releasedIndex) return;
+    this.#releasedIndex = through;
     this.#wake();
   }
 
   /** Caches an entry that this member has appended as leader. */
-  add(entry: LogEntry): void {
-    this.#own.push(entry);
+  cacheOwnEntry(entry: LogEntry): void {
+    this.#ownEntries.push(entry);
   }
 
   /** Drops the cached entries when this member stops leading, because they may not have reached the log. */
-  forgetOwn(): void {
-    this.#own = [];
+  dropOwnEntries(): void {
+    this.#ownEntries = [];
   }
 
   async *committed(after: LogIndex): AsyncGenerator<readonly CommittedEntry[], void, undefined> {
     assert(!this.#isReading, "a member has one reader at a time");
     this.#isReading = true;
     try {
-      this.#next = logIndex(after + 1);
-      while (!this.#closed && this.#behind === undefined) {
+      this.#nextIndex = logIndex(after + 1);
+      while (!this.#closed && this.#snapshotNeededThrough === undefined) {
         const base = this.#writer.newest.base.index;
-        if (this.#next <= base) {
-          this.#behind = logIndex(base);
+        if (this.#nextIndex <= base) {
+          this.#snapshotNeededThrough = logIndex(base);
           return;
         }
-        if (this.#next > this.#released) {
-          await this.#more.promise;
+        if (this.#nextIndex > this.#releasedIndex) {
+          await this.#moreEntriesAvailable.promise;
           continue;
         }
-        const entries = this.#takeOwn() ?? (await this.#fetch());
+        const entries = this.#takeOwnEntries() ?? (await this.#fetch());
         if (entries.length === 0 || this.#closed) continue;
-        this.#next = logIndex(this.#next + entries.length);
-        this.#givenAt = performance.now();
+        this.#nextIndex = logIndex(this.#nextIndex + entries.length);
+        this.#batchDeliveredAt = performance.now();
         yield entries.map((entry) => ({ ...entry, token: this.#pendingAppends.takeToken(entry) }));
-        this.#givenAt = undefined;
+        this.#batchDeliveredAt = undefined;
       }
     } finally {
-      this.#givenAt = undefined;
+      this.#batchDeliveredAt = undefined;
       this.#isReading = false;
     }
   }
@@ -110,17 +115,17 @@ export class EngineReader {
    */
   async read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const chunks = await this.#engine.chunks(logIndex(from - 1), Math.min(maxBytes, engineLimits.readBytes));
-    const entries = this.#releasedIn(chunks, from);
+    const entries = this.#extractReleasedEntries(chunks, from);
     if (entries.length > 0) return entries;
     await this.#writer.refresh();
     return from > this.#writer.newest.base.index ? entries : undefined;
   }
 
   /** Records that the store has installed a snapshot that includes the entry at `index`. */
-  restored(index: LogIndex): void {
+  recordSnapshotInstalled(index: LogIndex): void {
     this.#pendingAppends.forgetThrough(index);
-    this.#next = logIndex(index + 1);
-    this.#behind = undefined;
+    this.#nextIndex = logIndex(index + 1);
+    this.#snapshotNeededThrough = undefined;
   }
 
   close(): void {
@@ -128,37 +133,37 @@ export class EngineReader {
     this.#wake();
   }
 
-  #takeOwn(): readonly LogEntry[] | undefined {
-    const start = this.#own.findIndex(({ index }) => index === this.#next);
+  #takeOwnEntries(): readonly LogEntry[] | undefined {
+    const start = this.#ownEntries.findIndex(({ index }) => index === this.#nextIndex);
     if (start < 0) return undefined;
-    const end = this.#own.findLastIndex(({ index }) => index <= this.#released) + 1;
-    const taken = this.#own.slice(start, end);
-    this.#own = this.#own.slice(end);
+    const end = this.#ownEntries.findLastIndex(({ index }) => index <= this.#releasedIndex) + 1;
+    const taken = this.#ownEntries.slice(start, end);
+    this.#ownEntries = this.#ownEntries.slice(end);
     return taken;
   }
 
   /**
-   * Fetches committed entries from etcd or PostgreSQL, starting at `#next`. Returns an empty list if the server is
+   * Fetches committed entries from etcd or PostgreSQL, starting at `#nextIndex`. Returns an empty list if the server is
    * unreachable, or the entries were removed.
    */
   async #fetch(): Promise<readonly LogEntry[]> {
-    const from = this.#next;
+    const from = this.#nextIndex;
     const chunks = await this.#engine
       .chunks(logIndex(from - 1), engineLimits.readBytes)
       .catch((): readonly Chunk[] => []);
-    const entries = this.#releasedIn(chunks, from);
+    const entries = this.#extractReleasedEntries(chunks, from);
     if (entries.length > 0) return entries;
     await this.#writer.refresh();
     if (from > this.#writer.newest.base.index) await sleep(engineTimes.retryMs);
     return entries;
   }
 
-  #releasedIn(chunks: readonly Chunk[], from: LogIndex): readonly LogEntry[] {
+  #extractReleasedEntries(chunks: readonly Chunk[], from: LogIndex): readonly LogEntry[] {
     const entries: LogEntry[] = [];
     for (const { first, term, payloads } of chunks) {
       for (const [i, payload] of payloads.entries()) {
         const index = logIndex(first + i);
-        if (index === from + entries.length && index <= this.#released)
+        if (index === from + entries.length && index <= this.#releasedIndex)
           entries.push({ index, term, payload });
       }
     }
@@ -166,8 +171,8 @@ export class EngineReader {
   }
 
   #wake(): void {
-    const more = this.#more;
-    this.#more = Promise.withResolvers();
+    const more = this.#moreEntriesAvailable;
+    this.#moreEntriesAvailable = Promise.withResolvers();
     more.resolve();
   }
 }

@@ -44,7 +44,7 @@ export class LeaseBook {
   }
 
   /** Returns the highest index, at most `index`, that all holders of live leases have acknowledged. */
-  limit(index: LogIndex, now: number): LogIndex {
+  acknowledgedThrough(index: LogIndex, now: number): LogIndex {
     let limit: number = index;
     for (const { expiresAt, acknowledged } of this.#leases.values())
       if (expiresAt > now && acknowledged < limit) limit = acknowledged;

@@ -15,22 +15,22 @@ export interface CuttableEngine {
   readonly cut: () => void;
 }
 
-const ids = [1, 2, 3].map(replicaId);
+const replicaIds = [1, 2, 3].map(replicaId);
 const cluster = "test";
-let incarnation = 0;
+let lastIncarnation = 0;
 
 export async function openLogGroup(connect: () => CuttableEngine): Promise<LogGroup> {
   const up = new Map<number, { readonly log: EngineLog; readonly cut: () => void }>();
-  const start = async (id: (typeof ids)[number]): Promise<void> => {
+  const start = async (id: (typeof replicaIds)[number]): Promise<void> => {
     const { engine, cut } = connect();
     const options = {
       engine,
       id,
-      incarnation: ++incarnation,
+      incarnation: ++lastIncarnation,
       applied: { index: logIndex(0), term: term(0) },
-      members: ids,
+      members: replicaIds,
       keptBytes: 0,
-      random: seededRandom(incarnation),
+      random: seededRandom(lastIncarnation),
       onEvent: () => {},
       cluster,
       fitness: () => "fit" as const,
@@ -44,7 +44,7 @@ export async function openLogGroup(connect: () => CuttableEngine): Promise<LogGr
   const { engine: bootstrapper } = connect();
   await bootstrapLog(bootstrapper, cluster);
   await bootstrapper.close();
-  for (const id of ids) await start(id);
+  for (const id of replicaIds) await start(id);
   return {
     members: () => [...up.values()].map(({ log }) => log),
     leader: () => [...up.values()].find(({ log }) => log.leadership.leading)?.log,
@@ -57,7 +57,7 @@ export async function openLogGroup(connect: () => CuttableEngine): Promise<LogGr
       }
     },
     restart: async () => {
-      for (const id of ids) if (!up.has(id)) await start(id);
+      for (const id of replicaIds) if (!up.has(id)) await start(id);
     },
     close: async () => {
       await Promise.all([...up.values()].map(({ log }) => log.close()));

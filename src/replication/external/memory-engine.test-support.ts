@@ -21,7 +21,7 @@ export interface NetworkFaults {
 export class MemoryEngine {
   record: LogRecord | undefined;
   chunks: Chunk[] = [];
-  readonly others = new Map<string, string>();
+  readonly keyValues = new Map<string, string>();
   readonly #listeners = new Set<(record: LogRecord) => void>();
 
   connect(faults?: NetworkFaults): MemoryConnection {
@@ -91,26 +91,28 @@ export class MemoryConnection implements Engine {
 
   putRecord(key: string, value: string): Promise<void> {
     return this.#request(() => {
-      this.#engine.others.set(key, value);
+      this.#engine.keyValues.set(key, value);
     });
   }
 
   addRecord(key: string, value: string): Promise<boolean> {
     return this.#request(() => {
-      const isNew = !this.#engine.others.has(key);
-      if (isNew) this.#engine.others.set(key, value);
+      const isNew = !this.#engine.keyValues.has(key);
+      if (isNew) this.#engine.keyValues.set(key, value);
       return isNew;
     });
   }
 
   removeRecord(key: string): Promise<void> {
     return this.#request(() => {
-      this.#engine.others.delete(key);
+      this.#engine.keyValues.delete(key);
     });
   }
 
   records(prefix: string): Promise<ReadonlyMap<string, string>> {
-    return this.#request(() => new Map([...this.#engine.others].filter(([key]) => key.startsWith(prefix))));
+    return this.#request(
+      () => new Map([...this.#engine.keyValues].filter(([key]) => key.startsWith(prefix))),
+    );
   }
 
   close(): Promise<void> {

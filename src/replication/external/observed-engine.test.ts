@@ -8,7 +8,7 @@ import { observeEngine } from "./observed-engine.ts";
  * Sets up an observed engine whose `removeChunks` fails with the message that `words()` returns, or succeeds if it
  * returns `undefined`.
  */
-function refusing(t: TestContext, words: () => string | undefined) {
+function setUpFailingEngine(t: TestContext, words: () => string | undefined) {
   const clock = { ms: 0 };
   t.mock.method(performance, "now", () => clock.ms);
   const connection = new MemoryEngine().connect();
@@ -27,7 +27,7 @@ function refusing(t: TestContext, words: () => string | undefined) {
 
 test("when errors from several etcd or PostgreSQL servers alternate, each distinct message is reported once a minute", async (t) => {
   let calls = 0;
-  const { reports, trimAfter } = refusing(t, () => `machine ${calls++ % 3} is down`);
+  const { reports, trimAfter } = setUpFailingEngine(t, () => `machine ${calls++ % 3} is down`);
   for (let i = 0; i < 1_200; i++) await trimAfter(50);
   assert.deepEqual(reports, ["machine 0 is down", "machine 1 is down", "machine 2 is down"]);
   await trimAfter(50);
@@ -36,7 +36,7 @@ test("when errors from several etcd or PostgreSQL servers alternate, each distin
 
 test("problem() returns the error of a request that keeps failing, until that request succeeds or is no longer made", async (t) => {
   let words: string | undefined = "permission denied";
-  const { clock, engine, trimAfter } = refusing(t, () => words);
+  const { clock, engine, trimAfter } = setUpFailingEngine(t, () => words);
   await trimAfter(0);
   assert.equal(engine.problem(), undefined);
   await trimAfter(5_000);

@@ -6,7 +6,7 @@ import type { Engine } from "./port/engine.ts";
 
 const reportAgainMs = 60_000;
 /** At most this many distinct messages are reported in a minute. Further ones differ mostly in the server's address. */
-const messagesMax = 8;
+const distinctMessagesMax = 8;
 /**
  * A method that has kept failing for this long is reported as a problem. Shorter failures may be just a lost message,
  * or an election in etcd or PostgreSQL.
@@ -17,7 +17,7 @@ const persistentFailureMs = 2_000;
  * Failures further apart than this belong to separate streaks. It is longer than the interval of the rarest request
  * (trimming the log).
  */
-const gapMsMax = 15_000;
+const streakGapMsMax = 15_000;
 
 /** The failures of one method since its last success. */
 interface FailureStreak {
@@ -51,12 +51,12 @@ export function observeEngine(engine: Engine, report: (message: string) => void)
     const now = performance.now();
     const before = streaks.get(method);
     const { firstAt, lastAt, gapMs } =
-      before === undefined || now - before.lastAt > gapMsMax
+      before === undefined || now - before.lastAt > streakGapMsMax
         ? { firstAt: now, lastAt: now, gapMs: 0 }
         : before;
     streaks.set(method, { message, firstAt, lastAt: now, gapMs: Math.max(gapMs, now - lastAt) });
     for (const [known, at] of reportedAt) if (now - at >= reportAgainMs) reportedAt.delete(known);
-    if (reportedAt.has(message) || reportedAt.size >= messagesMax) return;
+    if (reportedAt.has(message) || reportedAt.size >= distinctMessagesMax) return;
     reportedAt.set(message, now);
     report(message);
   };

@@ -4,7 +4,7 @@ import type { ConnectionOptions } from "node:tls";
 import { assert } from "../../lib/assert.ts";
 import { EtcdEngine } from "./etcd/etcd-engine.ts";
 import type { Engine } from "./port/engine.ts";
-import { type TlsMode, tlsFile, tlsModeOf } from "./port/engine-options.ts";
+import { type TlsMode, tlsFilePath, tlsModeOf } from "./port/engine-options.ts";
 import { type EngineAddress, parseEngineUrl } from "./port/engine-url.ts";
 import { PostgresEngine } from "./postgres/postgres-engine.ts";
 
@@ -24,7 +24,7 @@ export function openEngine(url: string, timeoutMs = 1_000): Engine {
     endpoints,
     timeoutMs,
     ...(user && { user }),
-    ...(mode !== "disable" && { tls: tlsOf(address, mode) }),
+    ...(mode !== "disable" && { tls: buildTlsOptions(address, mode) }),
   };
   if (database === undefined)
     return new EtcdEngine({ ...common, compactedExternally: options.has("compaction") }, `${name}/`);
@@ -50,9 +50,9 @@ export function openEngine(url: string, timeoutMs = 1_000): Engine {
  * Builds Node's TLS options. Modes weaker than `verify-full` do not check the host name, and check the certificate only
  * if the URL names a certificate authority.
  */
-function tlsOf({ options }: EngineAddress, mode: TlsMode): ConnectionOptions {
+function buildTlsOptions({ options }: EngineAddress, mode: TlsMode): ConnectionOptions {
   const [ca, cert, key] = (["ca", "cert", "key"] as const).map((name) => {
-    const path = tlsFile(options, name);
+    const path = tlsFilePath(options, name);
     return path === undefined ? undefined : readFileSync(path);
   });
   const files = { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };

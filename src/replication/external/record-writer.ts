@@ -31,18 +31,18 @@ export interface RecordEvents {
 
 export class RecordWriter {
   /** The latencies of successful writes, including retries. */
-  readonly durations = new DurationHistogram();
+  readonly writeDurations = new DurationHistogram();
   readonly #engine: Engine;
   readonly #events: RecordEvents;
   #newest: LogRecord;
   /** When the newest record was first seen. */
-  #newsAt = performance.now();
+  #newestSeenAt = performance.now();
   /**
    * The log record that this replica is currently writing. A watch or a read may return it before the reply to the
    * write arrives.
    */
-  #pending: LogRecord | undefined;
-  #answeredAt = performance.now();
+  #recordBeingWritten: LogRecord | undefined;
+  #lastAnswerAt = performance.now();
   #isReachable = true;
   #closed = false;
 
@@ -64,24 +64,24 @@ export class RecordWriter {
 
   /** The time since the newest record was first seen. */
   get silentMs(): number {
-    return performance.now() - this.#newsAt;
+    return performance.now() - this.#newestSeenAt;
   }
 
   /**
    * Adopts a log record from a read or a watch, if it is newer than the cached one. `watch` may deliver old records
    * again.
    */
-  see(record: LogRecord): void {
+  observeRecord(record: LogRecord): void {
     if (record.sequence <= this.#newest.sequence || this.#closed) return;
-    if (this.#pending !== undefined && isSameWrite(record, this.#pending)) return;
-    this.#remember(record);
+    if (this.#recordBeingWritten !== undefined && isSameWrite(record, this.#recordBeingWritten)) return;
+    this.#setNewestRecord(record);
     this.#events.news(record);
   }
 
   /** Re-reads the log record into the cache. Resolves to whether etcd or PostgreSQL answered. */
   async refresh(): Promise<boolean> {
     const record = await this.#read();
-    if (record !== undefined) this.see(record);
+    if (record !== undefined) this.observeRecord(record);
     return record !== undefined && !this.#closed;
   }
 
@@ -90,7 +90,7 @@ export class RecordWriter {
     const before = this.#newest;
     const record = await this.#engine.read().catch(() => null);
     if (record === null || this.#closed) return undefined;
-    this.#answered();
+    this.#noteEngineAnswered();
     if (record !== undefined && record.sequence >= before.sequence) return record;
     this.close();
     this.#events.wentBack();
@@ -103,14 +103,14 @@ export class RecordWriter {
    * is unknown.
    */
   async write(record: LogRecord, chunk: Chunk | undefined, isPointless: () => boolean): Promise<boolean> {
-    this.#pending = record;
+    this.#recordBeingWritten = record;
     const began = performance.now();
     try {
       const isWritten = await this.#writeUntilCertain(record, chunk, isPointless);
-      if (isWritten) this.durations.add(performance.now() - began);
+      if (isWritten) this.writeDurations.add(performance.now() - began);
       return isWritten;
     } finally {
-      this.#pending = undefined;
+      this.#recordBeingWritten = undefined;
     }
   }
 
@@ -123,11 +123,11 @@ export class RecordWriter {
       const written = await this.#engine.write(record, chunk).catch(() => undefined);
       const stored = written === true ? record : await this.#read();
       if (stored !== undefined && isSameWrite(stored, record)) {
-        this.#remember(record);
+        this.#setNewestRecord(record);
         return true;
       }
       if (stored !== undefined && stored.sequence >= record.sequence) {
-        this.see(stored);
+        this.observeRecord(stored);
         return false;
       }
       if (isPointless()) return false;
@@ -142,21 +142,21 @@ export class RecordWriter {
 
   /** Reports etcd or PostgreSQL as unreachable if it has not answered for too long. Call this regularly. */
   reportSilence(): void {
-    if (!this.#isReachable || performance.now() - this.#answeredAt < engineTimes.lostMs) return;
+    if (!this.#isReachable || performance.now() - this.#lastAnswerAt < engineTimes.lostMs) return;
     this.#isReachable = false;
     this.#events.reachable(false);
   }
 
-  #answered(): void {
-    this.#answeredAt = performance.now();
+  #noteEngineAnswered(): void {
+    this.#lastAnswerAt = performance.now();
     if (this.#isReachable) return;
     this.#isReachable = true;
     this.#events.reachable(true);
   }
 
-  #remember(record: LogRecord): void {
-    this.#answered();
+  #setNewestRecord(record: LogRecord): void {
+    this.#noteEngineAnswered();
     this.#newest = record;
-    this.#newsAt = performance.now();
+    this.#newestSeenAt = performance.now();
   }
 }

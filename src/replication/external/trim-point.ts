@@ -11,7 +11,7 @@ export type TrimPoint = Pick<LogRecord, "base" | "baseBytes">;
  * Entries that any replica still needs are kept, as long as the log is within `keptBytes`. Beyond that size the oldest
  * are trimmed, provided that two replicas have applied them durably. The other replicas must then copy a snapshot.
  */
-export async function trimPoint(
+export async function findTrimPoint(
   engine: Pick<Engine, "chunks">,
   { base, released, bytes }: LogRecord,
   progress: readonly number[],
@@ -41,13 +41,13 @@ export async function trimPoint(
   // Only complete chunks can be removed.
   const chunk = await chunkWith(through);
   if (chunk === undefined) return undefined;
-  if (lastIndexOf(chunk) === through) return pointAfter(chunk);
+  if (lastIndexOf(chunk) === through) return trimPointAfterChunk(chunk);
   const last = chunk.first - 1;
   const before = last > base.index ? await chunkWith(last) : undefined;
-  return before && pointAfter(before);
+  return before && trimPointAfterChunk(before);
 }
 
-function pointAfter(chunk: Chunk): TrimPoint {
+function trimPointAfterChunk(chunk: Chunk): TrimPoint {
   const size = chunk.payloads.reduce((sum, { length }) => sum + length, 0);
   return {
     base: { index: logIndex(lastIndexOf(chunk)), term: chunk.term },

@@ -6,10 +6,10 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { type LogIndex, logIndex, type Term, term } from "../../lib/units.ts";
-import { bytes, type LogGroup, take, text } from "./group.test-support.ts";
+import { bytes, type LogGroup, readCommittedEntries, text } from "./group.test-support.ts";
 import { defineLeaseTests } from "./leases.test-support.ts";
 import type { ReplicatedLog } from "./port.ts";
-import { type Rule, tryRule } from "./trial.test-support.ts";
+import { type ConformanceTest, runUntilLeaderIsStable } from "./trial.test-support.ts";
 
 /**
  * The time limit of each test, in milliseconds. Without it, a bug could make a test wait forever instead of failing.
@@ -22,11 +22,11 @@ function appendAll(log: ReplicatedLog, fence: Term, payloads: readonly string[])
   });
 }
 
-export function describeLog(name: string, open: () => Promise<LogGroup>): void {
+export function describeLogConformance(name: string, open: () => Promise<LogGroup>): void {
   // The tests mostly wait for elections and leases, so several run at once.
   describe(`${name} fulfils the contract of the ReplicatedLog interface`, { concurrency: 6 }, () => {
-    const contractTest = (what: string, rule: Rule): void => {
-      it(what, { timeout }, ({ signal }) => tryRule(open, rule, signal));
+    const contractTest = (what: string, rule: ConformanceTest): void => {
+      it(what, { timeout }, ({ signal }) => runUntilLeaderIsStable(open, rule, signal));
     };
 
     contractTest(
@@ -35,7 +35,7 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
         const leader = await group.leader();
         const payloads = Array.from({ length: 50 }, (_, i) => `entry ${i}`);
         appendAll(leader, leader.leadership.term, payloads);
-        const lists = await Promise.all(group.members().map((member) => take(member, 50)));
+        const lists = await Promise.all(group.members().map((member) => readCommittedEntries(member, 50)));
         for (const list of lists) {
           assert.deepEqual(
             list.map((entry) => text(entry.payload)),
@@ -63,7 +63,7 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
           all,
           all.map((_, i) => i + 1),
         );
-        const [first] = await take(leader, 1, logIndex((all.at(-1) ?? 0) - 1));
+        const [first] = await readCommittedEntries(leader, 1, logIndex((all.at(-1) ?? 0) - 1));
         assert.equal(first && text(first.payload), "d");
       },
     );
@@ -74,10 +74,10 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
         const leader = await group.leader();
         leader.append(bytes("mine"), leader.leadership.term, 42);
         for (const member of group.members()) {
-          const [entry] = await take(member, 1);
+          const [entry] = await readCommittedEntries(member, 1);
           assert.equal(entry?.token, member === leader ? 42 : undefined);
         }
-        const [again] = await take(leader, 1);
+        const [again] = await readCommittedEntries(leader, 1);
         assert.equal(again && text(again.payload), "mine");
         assert.equal(again?.token, undefined);
       },
@@ -87,10 +87,13 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       const leader = await group.leader();
       leader.append(bytes("a"), leader.leadership.term, 1);
       for await (const _ of leader.committed(logIndex(0))) {
-        await assert.rejects(take(leader, 1), { name: "AssertionError", message: /one reader/ });
+        await assert.rejects(readCommittedEntries(leader, 1), {
+          name: "AssertionError",
+          message: /one reader/,
+        });
         break;
       }
-      assert.equal((await take(leader, 1)).length, 1);
+      assert.equal((await readCommittedEntries(leader, 1)).length, 1);
     });
 
     contractTest(
@@ -104,7 +107,7 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
         assert.throws(() => leader.append(bytes("x"), wrong, 1), refused);
         assert.throws(() => follower.append(bytes("x"), leader.leadership.term, 1), refused);
         leader.append(bytes("good"), leader.leadership.term, 2);
-        const [entry] = await take(follower, 1);
+        const [entry] = await readCommittedEntries(follower, 1);
         assert.equal(entry && text(entry.payload), "good");
       },
     );
@@ -114,7 +117,7 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       async (group) => {
         const leader = await group.leader();
         appendAll(leader, leader.leadership.term, ["a", "b", "c"]);
-        const seen = await take(leader, 3);
+        const seen = await readCommittedEntries(leader, 3);
         const index = await leader.barrier();
         assert.ok(index >= (seen.at(-1)?.index ?? 0));
       },
@@ -137,7 +140,7 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
         const { term: ours } = leader.leadership;
         const indexes = ["a", "b", "c"].map((payload, i) => leader.append(bytes(payload), ours, i + 1));
         for (const member of group.members()) {
-          const entries = await take(member, 3);
+          const entries = await readCommittedEntries(member, 3);
           assert.deepEqual(
             entries.map((entry) => [entry.index, entry.term, text(entry.payload)]),
             indexes.map((index, i) => [index, ours, ["a", "b", "c"][i]]),
@@ -151,14 +154,14 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       async (group) => {
         const leader = await group.leader();
         appendAll(leader, leader.leadership.term, ["a", "b"]);
-        await take(leader, 2);
+        await readCommittedEntries(leader, 2);
         await group.crash(leader);
         const next = await group.leader();
         assert.notEqual(next, leader);
         next.append(bytes("c"), next.leadership.term, 7);
         for (const member of group.members()) {
           assert.deepEqual(
-            (await take(member, 3)).map((entry) => text(entry.payload)),
+            (await readCommittedEntries(member, 3)).map((entry) => text(entry.payload)),
             ["a", "b", "c"],
           );
         }
@@ -169,13 +172,13 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       const leader = await group.leader();
       const payloads = Array.from({ length: 20 }, (_, i) => `entry ${i}`);
       appendAll(leader, leader.leadership.term, payloads);
-      await take(leader, 20);
+      await readCommittedEntries(leader, 20);
       await group.crash(...group.members());
       await group.restart();
       await group.leader();
       for (const member of group.members()) {
         assert.deepEqual(
-          (await take(member, 20)).map((entry) => text(entry.payload)),
+          (await readCommittedEntries(member, 20)).map((entry) => text(entry.payload)),
           payloads,
         );
       }
@@ -191,8 +194,8 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
           leader.leadership.term,
           Array.from({ length: 100 }, (_, i) => `${i} ${large}`),
         );
-        await take(leader, 100);
-        const again = await take(leader, 100);
+        await readCommittedEntries(leader, 100);
+        const again = await readCommittedEntries(leader, 100);
         assert.deepEqual(
           again.map((entry) => Number.parseInt(text(entry.payload), 10)),
           Array.from({ length: 100 }, (_, i) => i),

@@ -19,7 +19,7 @@ export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text
 export const text = (payload: Uint8Array): string => new TextDecoder().decode(payload);
 
 /** Reads the first `count` committed entries after the index `after`, skipping entries with an empty payload. */
-export async function take(
+export async function readCommittedEntries(
   log: ReplicatedLog,
   count: number,
   after = logIndex(0),

@@ -7,29 +7,29 @@ import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import { leaseTimes } from "../raft/lease-times.ts";
-import { bytes, take } from "./group.test-support.ts";
+import { bytes, readCommittedEntries } from "./group.test-support.ts";
 import type { ReplicatedLog } from "./port.ts";
-import type { Rule, Trial } from "./trial.test-support.ts";
+import type { ConformanceTest, Trial } from "./trial.test-support.ts";
 
-let lastHolder = 0;
+let lastHolderNumber = 0;
 
 /** A lease from the point of view of its holder. */
 class LeaseHolder {
   readonly #log: ReplicatedLog;
-  readonly #number: number;
+  readonly #holderNumber: number;
   /** The time, by `performance.now`, until which the holder may rely on its lease. */
-  until: number;
+  validUntilMs: number;
 
   private constructor(log: ReplicatedLog, number: number, until: number) {
     this.#log = log;
-    this.#number = number;
-    this.until = until;
+    this.#holderNumber = number;
+    this.validUntilMs = until;
   }
 
   /** Requests a new lease repeatedly, until the leader grants one. */
-  static fresh(group: Trial, leader: ReplicatedLog): Promise<LeaseHolder> {
+  static acquire(group: Trial, leader: ReplicatedLog): Promise<LeaseHolder> {
     return group.until(() => {
-      const number = ++lastHolder;
+      const number = ++lastHolderNumber;
       const askedAt = performance.now();
       const remainingMs = leader.leases.grant(number, true);
       return remainingMs === undefined ? undefined : new LeaseHolder(leader, number, askedAt + remainingMs);
@@ -39,8 +39,8 @@ class LeaseHolder {
   /** Renews the lease. Returns false if it has already expired. */
   renew(): boolean {
     const askedAt = performance.now();
-    const remainingMs = this.#log.leases.grant(this.#number, false);
-    if (remainingMs !== undefined) this.until = Math.max(this.until, askedAt + remainingMs);
+    const remainingMs = this.#log.leases.grant(this.#holderNumber, false);
+    if (remainingMs !== undefined) this.validUntilMs = Math.max(this.validUntilMs, askedAt + remainingMs);
     return remainingMs !== undefined;
   }
 
@@ -48,7 +48,7 @@ class LeaseHolder {
    * Renews the lease at the same interval as front-ends do, up to `times` times. Stops early when the promise `given`
    * resolves or the lease has expired.
    */
-  async keep(given: Promise<unknown>, times: number): Promise<void> {
+  async keepRenewing(given: Promise<unknown>, times: number): Promise<void> {
     const over = given.then(() => true);
     for (let i = 0; i < times && this.renew(); i++) {
       if (await Promise.race([over, setTimeout(leaseTimes.renewEveryMs, false)])) return;
@@ -56,37 +56,40 @@ class LeaseHolder {
   }
 
   acknowledge(through: LogIndex): void {
-    this.#log.leases.acknowledge(this.#number, through);
+    this.#log.leases.acknowledge(this.#holderNumber, through);
   }
 
   end(): void {
-    this.#log.leases.end(this.#number);
+    this.#log.leases.end(this.#holderNumber);
   }
 }
 
 /** Waits until `member` delivers an entry after the index `after`, and returns the time at which it did. */
 async function nextDeliveryTime(member: ReplicatedLog, after = logIndex(0)): Promise<number> {
-  await take(member, 1, after);
+  await readCommittedEntries(member, 1, after);
   return performance.now();
 }
 
-function append(leader: ReplicatedLog, payload: string): LogIndex {
+function appendText(leader: ReplicatedLog, payload: string): LogIndex {
   return leader.append(bytes(payload), leader.leadership.term, 1);
 }
 
-export function defineLeaseTests(contractTest: (what: string, rule: Rule) => void): void {
+export function defineLeaseTests(contractTest: (what: string, rule: ConformanceTest) => void): void {
   contractTest(
     "no entry is delivered before a lease holder acknowledges it, as long as the lease is renewed",
     async (group) => {
       const leader = await group.leader();
-      const holder = await LeaseHolder.fresh(group, leader);
-      const index = append(leader, "a");
+      const holder = await LeaseHolder.acquire(group, leader);
+      const index = appendText(leader, "a");
       const given = group.members().map((member) => nextDeliveryTime(member));
-      await holder.keep(Promise.race(given), 10);
+      await holder.keepRenewing(Promise.race(given), 10);
       const acknowledgedAt = performance.now();
       holder.acknowledge(index);
       for (const at of await Promise.all(given)) {
-        assert.ok(at >= Math.min(acknowledgedAt, holder.until), `given ${acknowledgedAt - at} ms too early`);
+        assert.ok(
+          at >= Math.min(acknowledgedAt, holder.validUntilMs),
+          `given ${acknowledgedAt - at} ms too early`,
+        );
       }
     },
   );
@@ -95,11 +98,11 @@ export function defineLeaseTests(contractTest: (what: string, rule: Rule) => voi
     "an entry that a lease holder does not acknowledge is delivered only after the lease expires",
     async (group) => {
       const leader = await group.leader();
-      const holder = await LeaseHolder.fresh(group, leader);
-      append(leader, "a");
+      const holder = await LeaseHolder.acquire(group, leader);
+      appendText(leader, "a");
       const given = group.members().map((member) => nextDeliveryTime(member));
       for (const at of await Promise.all(given)) {
-        assert.ok(at >= holder.until, `given ${holder.until - at} ms too early`);
+        assert.ok(at >= holder.validUntilMs, `given ${holder.validUntilMs - at} ms too early`);
       }
       assert.equal(holder.renew(), false);
     },
@@ -109,12 +112,12 @@ export function defineLeaseTests(contractTest: (what: string, rule: Rule) => voi
     "a lease holder's acknowledgement of one entry does not unblock later entries",
     async (group) => {
       const leader = await group.leader();
-      const holder = await LeaseHolder.fresh(group, leader);
-      const first = append(leader, "a");
-      append(leader, "b");
+      const holder = await LeaseHolder.acquire(group, leader);
+      const first = appendText(leader, "a");
+      appendText(leader, "b");
       const second = nextDeliveryTime(leader, first);
       holder.acknowledge(first);
-      assert.ok((await second) >= holder.until);
+      assert.ok((await second) >= holder.validUntilMs);
     },
   );
 
@@ -122,14 +125,14 @@ export function defineLeaseTests(contractTest: (what: string, rule: Rule) => voi
     "a new lease holder need not acknowledge entries appended before its lease began",
     async (group) => {
       const leader = await group.leader();
-      const former = await LeaseHolder.fresh(group, leader);
-      const index = append(leader, "a");
+      const former = await LeaseHolder.acquire(group, leader);
+      const index = appendText(leader, "a");
       const given = nextDeliveryTime(leader);
-      const fresh = await LeaseHolder.fresh(group, leader);
+      const fresh = await LeaseHolder.acquire(group, leader);
       former.acknowledge(index);
       // Keep renewing until the entry is delivered. If the log wrongly waited for the new holder's acknowledgement, the
       // test would time out.
-      await fresh.keep(given, Number.POSITIVE_INFINITY);
+      await fresh.keepRenewing(given, Number.POSITIVE_INFINITY);
       await given;
     },
   );
@@ -142,11 +145,11 @@ export function defineLeaseTests(contractTest: (what: string, rule: Rule) => voi
       // A delivery after the lease would have expired anyway proves nothing. That can happen on a busy machine, so try
       // again.
       while (!isInTime) {
-        const holder = await LeaseHolder.fresh(group, leader);
-        const index = append(leader, "a");
+        const holder = await LeaseHolder.acquire(group, leader);
+        const index = appendText(leader, "a");
         holder.end();
         assert.equal(holder.renew(), false);
-        isInTime = (await nextDeliveryTime(leader, logIndex(index - 1))) < holder.until;
+        isInTime = (await nextDeliveryTime(leader, logIndex(index - 1))) < holder.validUntilMs;
       }
     },
   );
@@ -155,13 +158,13 @@ export function defineLeaseTests(contractTest: (what: string, rule: Rule) => voi
     "a new leader delivers no unacknowledged entry until the old leader's leases have expired",
     async (group) => {
       const leader = await group.leader();
-      const holder = await LeaseHolder.fresh(group, leader);
-      append(leader, "a");
+      const holder = await LeaseHolder.acquire(group, leader);
+      appendText(leader, "a");
       await group.crash(leader);
       const next = await group.leader();
-      append(next, "b");
+      appendText(next, "b");
       for (const at of await Promise.all(group.members().map((member) => nextDeliveryTime(member)))) {
-        assert.ok(at >= holder.until, `given ${holder.until - at} ms too early`);
+        assert.ok(at >= holder.validUntilMs, `given ${holder.validUntilMs - at} ms too early`);
       }
     },
   );
@@ -170,13 +173,13 @@ export function defineLeaseTests(contractTest: (what: string, rule: Rule) => voi
     "a new leader's read barrier includes all surviving entries of earlier terms",
     async (group) => {
       const leader = await group.leader();
-      await LeaseHolder.fresh(group, leader);
-      append(leader, "a");
+      await LeaseHolder.acquire(group, leader);
+      appendText(leader, "a");
       await group.crash(leader);
       const next = await group.leader();
       const { term } = next.leadership;
       const covered = await next.barrier();
-      append(next, "b");
+      appendText(next, "b");
       for await (const batch of next.committed(covered)) {
         assert.ok(batch.every((entry) => entry.term >= term));
         if (batch.some((entry) => entry.payload.length > 0)) break;
@@ -187,7 +190,7 @@ export function defineLeaseTests(contractTest: (what: string, rule: Rule) => voi
   contractTest("followers grant no leases", async (group) => {
     await group.leader();
     for (const { leadership, leases } of group.members()) {
-      if (!leadership.leading) assert.equal(leases.grant(++lastHolder, true), undefined);
+      if (!leadership.leading) assert.equal(leases.grant(++lastHolderNumber, true), undefined);
     }
   });
 }

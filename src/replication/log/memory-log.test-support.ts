@@ -38,12 +38,12 @@ export class MemoryLogGroup {
   readonly #members = new Set<MemoryLog>();
   /** All unexpired leases, including those that former leaders granted, because they block commits too. */
   readonly #leases = new Set<Lease>();
-  #commit = 0;
-  #settling: NodeJS.Timeout | undefined;
+  #commitIndex = 0;
+  #leaseExpiryTimer: NodeJS.Timeout | undefined;
   #term: Term = term(0);
   #leader: ReplicaId | undefined;
   /** The length of the log when the current term began. */
-  #termStart = 0;
+  #lengthAtTermStart = 0;
 
   /** `now` is a monotonic clock in milliseconds. */
   constructor(now: () => number = () => performance.now()) {
@@ -52,12 +52,12 @@ export class MemoryLogGroup {
 
   /** The number of committed entries. Only these are delivered to readers. */
   get commit(): number {
-    return this.#commit;
+    return this.#commitIndex;
   }
 
   /** Whether all entries of earlier terms are committed. */
-  get termStarted(): boolean {
-    return this.#commit >= this.#termStart;
+  get earlierTermsCommitted(): boolean {
+    return this.#commitIndex >= this.#lengthAtTermStart;
   }
 
   /** Starts a member. It has no state besides the shared log. */
@@ -78,8 +78,8 @@ export class MemoryLogGroup {
   elect(leader: ReplicaId | undefined): void {
     this.#term = term(this.#term + 1);
     this.#leader = leader;
-    this.#termStart = this.#entries.length;
-    for (const member of this.#members) member.announce();
+    this.#lengthAtTermStart = this.#entries.length;
+    for (const member of this.#members) member.announceLeadership();
   }
 
   leadershipOf(id: ReplicaId): Leadership {
@@ -94,11 +94,11 @@ export class MemoryLogGroup {
 
   /** Returns one batch of the committed entries that follow the index `after`. */
   read(after: number): readonly StoredEntry[] {
-    return this.#entries.slice(after, Math.min(after + entriesPerBatch, this.#commit));
+    return this.#entries.slice(after, Math.min(after + entriesPerBatch, this.#commitIndex));
   }
 
   grant(by: MemoryLog, holder: number, fresh: boolean): number | undefined {
-    if (!this.leadershipOf(by.id).leading || !this.termStarted) return undefined;
+    if (!this.leadershipOf(by.id).leading || !this.earlierTermsCommitted) return undefined;
     const now = this.#now();
     let lease = this.leaseOf(by, holder);
     if (fresh) {
@@ -116,7 +116,7 @@ export class MemoryLogGroup {
     return undefined;
   }
 
-  end(lease: Lease): void {
+  endLease(lease: Lease): void {
     this.#leases.delete(lease);
     this.updateCommit();
   }
@@ -126,7 +126,7 @@ export class MemoryLogGroup {
    * expires.
    */
   updateCommit(): void {
-    clearTimeout(this.#settling);
+    clearTimeout(this.#leaseExpiryTimer);
     const now = this.#now();
     let through = this.#entries.length;
     let nextOver = Number.POSITIVE_INFINITY;
@@ -137,12 +137,12 @@ export class MemoryLogGroup {
         nextOver = Math.min(nextOver, lease.expiresAt);
       }
     }
-    if (through > this.#commit) {
-      this.#commit = through;
+    if (through > this.#commitIndex) {
+      this.#commitIndex = through;
       for (const member of this.#members) member.wake();
     }
-    if (this.#commit === this.#entries.length || this.#members.size === 0) return;
-    this.#settling = setTimeout(() => this.updateCommit(), nextOver - now);
+    if (this.#commitIndex === this.#entries.length || this.#members.size === 0) return;
+    this.#leaseExpiryTimer = setTimeout(() => this.updateCommit(), nextOver - now);
   }
 }
 
@@ -152,8 +152,8 @@ export class MemoryLog implements ReplicatedLog {
   /** Nothing is ever compacted, so no member needs a snapshot. */
   readonly behind = undefined;
   readonly #group: MemoryLogGroup;
-  #listener: (leadership: Leadership) => void = () => {};
-  #more: PromiseWithResolvers<void> = Promise.withResolvers();
+  #leadershipListener: (leadership: Leadership) => void = () => {};
+  #moreEntriesAvailable: PromiseWithResolvers<void> = Promise.withResolvers();
   #closed = false;
   #reading = false;
 
@@ -170,7 +170,7 @@ export class MemoryLog implements ReplicatedLog {
       },
       end: (holder) => {
         const lease = group.leaseOf(this, holder);
-        if (lease !== undefined) group.end(lease);
+        if (lease !== undefined) group.endLease(lease);
       },
       // Leadership changes without notice here, so leases are never recalled.
       onRecall: () => {},
@@ -186,7 +186,7 @@ export class MemoryLog implements ReplicatedLog {
   }
 
   onLeadership(listener: (leadership: Leadership) => void): void {
-    this.#listener = listener;
+    this.#leadershipListener = listener;
   }
 
   append(payload: Uint8Array, fence: Term, token: number): LogIndex {
@@ -201,8 +201,8 @@ export class MemoryLog implements ReplicatedLog {
     for (;;) {
       const { leading, term: current } = this.leadership;
       if (this.#closed || !leading || current !== asked) throw notLeaderFailure();
-      if (this.#group.termStarted) return this.commitIndex;
-      await this.#more.promise;
+      if (this.#group.earlierTermsCommitted) return this.commitIndex;
+      await this.#moreEntriesAvailable.promise;
     }
   }
 
@@ -214,7 +214,7 @@ export class MemoryLog implements ReplicatedLog {
       while (!this.#closed) {
         const batch = this.#group.read(next);
         if (batch.length === 0) {
-          await this.#more.promise;
+          await this.#moreEntriesAvailable.promise;
           continue;
         }
         const first = next + 1;
@@ -249,20 +249,20 @@ export class MemoryLog implements ReplicatedLog {
     if (!this.#closed) {
       this.#closed = true;
       this.#group.leave(this);
-      this.#more.resolve();
+      this.#moreEntriesAvailable.resolve();
     }
     return Promise.resolve();
   }
 
-  announce(): void {
-    this.#listener(this.leadership);
+  announceLeadership(): void {
+    this.#leadershipListener(this.leadership);
     // Wake pending `barrier` calls from the old term, so that they reject.
     this.wake();
   }
 
   wake(): void {
-    const { resolve } = this.#more;
-    this.#more = Promise.withResolvers();
+    const { resolve } = this.#moreEntriesAvailable;
+    this.#moreEntriesAvailable = Promise.withResolvers();
     resolve();
   }
 }

@@ -1,12 +1,12 @@
 import { replicaId } from "../../lib/units.ts";
-import { describeLog } from "./conformance.test-support.ts";
+import { describeLogConformance } from "./conformance.test-support.ts";
 import { type MemoryLog, MemoryLogGroup } from "./memory-log.test-support.ts";
 
-const ids = [1, 2, 3].map(replicaId);
+const replicaIds = [1, 2, 3].map(replicaId);
 
-describeLog("the memory log", async () => {
+describeLogConformance("the memory log", async () => {
   const group = new MemoryLogGroup();
-  const up = new Map(ids.map((id) => [id, group.join(id)]));
+  const up = new Map(replicaIds.map((id) => [id, group.join(id)]));
   group.elect(replicaId(3));
   return {
     members: () => [...up.values()],
@@ -23,7 +23,7 @@ describeLog("the memory log", async () => {
       await member.close();
     },
     restart: async () => {
-      for (const id of ids) if (!up.has(id)) up.set(id, group.join(id));
+      for (const id of replicaIds) if (!up.has(id)) up.set(id, group.join(id));
     },
     close: async () => {
       for (const log of up.values()) await log.close();

@@ -12,7 +12,7 @@ interface PendingAppend {
 }
 
 export class PendingAppends {
-  readonly #appended = new Map<LogIndex, PendingAppend>();
+  readonly #appendsByIndex = new Map<LogIndex, PendingAppend>();
   #bytes = 0;
 
   get bytes(): number {
@@ -20,7 +20,7 @@ export class PendingAppends {
   }
 
   add(index: LogIndex, appended: PendingAppend): void {
-    this.#appended.set(index, appended);
+    this.#appendsByIndex.set(index, appended);
     this.#bytes += appended.bytes;
   }
 
@@ -29,7 +29,7 @@ export class PendingAppends {
    * replica did not append it, or if the token was already taken.
    */
   takeToken({ index, term }: Pick<CommittedEntry, "index" | "term">): number | undefined {
-    const appended = this.#appended.get(index);
+    const appended = this.#appendsByIndex.get(index);
     if (appended === undefined) return undefined;
     this.#forget(index, appended);
     return appended.term === term ? appended.token : undefined;
@@ -37,16 +37,16 @@ export class PendingAppends {
 
   /** Stops tracking the entries at `index` and later, because they were removed from the log. */
   forgetFrom(index: LogIndex): void {
-    for (const [at, appended] of this.#appended) if (at >= index) this.#forget(at, appended);
+    for (const [at, appended] of this.#appendsByIndex) if (at >= index) this.#forget(at, appended);
   }
 
   /** Stops tracking the entries up to `index`, because a snapshot includes them and they will never be delivered. */
   forgetThrough(index: LogIndex): void {
-    for (const [at, appended] of this.#appended) if (at <= index) this.#forget(at, appended);
+    for (const [at, appended] of this.#appendsByIndex) if (at <= index) this.#forget(at, appended);
   }
 
   #forget(index: LogIndex, appended: PendingAppend): void {
-    this.#appended.delete(index);
+    this.#appendsByIndex.delete(index);
     this.#bytes -= appended.bytes;
   }
 }

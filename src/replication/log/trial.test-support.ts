@@ -62,13 +62,17 @@ export class Trial {
   }
 }
 
-export type Rule = (trial: Trial) => Promise<void>;
+export type ConformanceTest = (trial: Trial) => Promise<void>;
 
 /**
  * Runs a conformance test, and repeats it with a new group until it completes without an unplanned change of leader, or
  * `signal` is aborted.
  */
-export async function tryRule(open: () => Promise<LogGroup>, rule: Rule, signal: AbortSignal): Promise<void> {
+export async function runUntilLeaderIsStable(
+  open: () => Promise<LogGroup>,
+  rule: ConformanceTest,
+  signal: AbortSignal,
+): Promise<void> {
   let isShown = false;
   while (!isShown && !signal.aborted) {
     const group = await open();

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaId } from "../../lib/units.ts";
-import { bytes, type LogGroup, take } from "./group.test-support.ts";
+import { bytes, type LogGroup, readCommittedEntries } from "./group.test-support.ts";
 import { MemoryLogGroup } from "./memory-log.test-support.ts";
-import { type Trial, tryRule } from "./trial.test-support.ts";
+import { runUntilLeaderIsStable, type Trial } from "./trial.test-support.ts";
 
 /** Creates log groups with one member each, whose leader the test can depose. `closed` counts how many were closed. */
-class Groups {
+class SingleMemberGroups {
   readonly opened: MemoryLogGroup[] = [];
   closed = 0;
 
@@ -38,32 +38,32 @@ class Groups {
 test("a conformance test is rerun with a new log group if its leader is deposed unexpectedly", async ({
   signal,
 }) => {
-  const groups = new Groups();
+  const groups = new SingleMemberGroups();
   const rule = async (trial: Trial): Promise<void> => {
     const leader = await trial.leader();
     if (groups.opened.length < 3) groups.depose();
     else leader.append(bytes("a"), leader.leadership.term, 1);
-    await take(leader, 1);
+    await readCommittedEntries(leader, 1);
   };
-  await tryRule(groups.open, rule, signal);
+  await runUntilLeaderIsStable(groups.open, rule, signal);
   assert.deepEqual([groups.opened.length, groups.closed], [3, 3]);
 });
 
 test("a conformance test is not rerun if it crashes the leader on purpose", async ({ signal }) => {
-  const groups = new Groups();
-  await tryRule(groups.open, async (trial) => trial.crash(await trial.leader()), signal);
+  const groups = new SingleMemberGroups();
+  await runUntilLeaderIsStable(groups.open, async (trial) => trial.crash(await trial.leader()), signal);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
 test("a failing conformance test is not rerun, and its log group is closed", async ({ signal }) => {
-  const groups = new Groups();
+  const groups = new SingleMemberGroups();
   const rule = async (): Promise<void> => assert.fail("broken");
-  await assert.rejects(tryRule(groups.open, rule, signal), /broken/);
+  await assert.rejects(runUntilLeaderIsStable(groups.open, rule, signal), /broken/);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
 test("aborting a conformance test rejects its pending waits and closes its log group", async () => {
-  const groups = new Groups();
+  const groups = new SingleMemberGroups();
   const outer = new AbortController();
   const begun = Promise.withResolvers<void>();
   const stopped = Promise.withResolvers<void>();
@@ -71,7 +71,7 @@ test("aborting a conformance test rejects its pending waits and closes its log g
     begun.resolve();
     await trial.until(() => undefined).catch(() => stopped.resolve());
   };
-  const tried = tryRule(groups.open, rule, outer.signal);
+  const tried = runUntilLeaderIsStable(groups.open, rule, outer.signal);
   await begun.promise;
   outer.abort();
   await tried;

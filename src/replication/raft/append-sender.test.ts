@@ -15,7 +15,7 @@ test("unanswered probes to a follower do not use up its in-flight window, so one
   }
   replica.takeEffects();
   replica.receive("accepted", 2, 1, { match: logIndex(1), round: 1 });
-  const [append] = replica.takeSent("append");
+  const [append] = replica.takeSentMessages("append");
   assert.equal(append?.entries[0]?.index, 2);
 });
 

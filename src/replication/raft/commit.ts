@@ -36,10 +36,10 @@ export function advanceCommit(raft: Raft): void {
 }
 
 /**
- * Emits a `deliver` effect for the entries that are both committed and on this replica's own disk. So neither the store
+ * Emits a `deliverCommittedEntries` effect for the entries that are both committed and on this replica's own disk. So neither the store
  * nor a reply to a client is ever ahead of the local log. Called at the end of each step.
  */
-export function deliver(raft: Raft): void {
+export function deliverCommittedEntries(raft: Raft): void {
   const through = raft.commit < raft.durable ? raft.commit : raft.durable;
   if (through <= raft.delivered) return;
   raft.delivered = through;

@@ -12,7 +12,7 @@
 import type { Raft } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
 
-export function diskHangs({ disk }: Raft): boolean {
+export function isDiskHung({ disk }: Raft): boolean {
   return disk.pendingMs >= raftTimes.diskHangsMs;
 }
 
@@ -24,12 +24,12 @@ export function isDiskSuspect({ disk, now }: Raft): boolean {
  * Detects a hung disk. Called at every tick. `ranMs` is how long this process has run with writes pending since the
  * last tick.
  */
-export function watchDisk(raft: Raft, ranMs: number): void {
+export function checkForHungDisk(raft: Raft, ranMs: number): void {
   const { disk, now } = raft;
   if (raft.lastTicket === raft.persistedTicket) return;
-  const hung = diskHangs(raft);
+  const hung = isDiskHung(raft);
   disk.pendingMs += ranMs;
-  if (!diskHangs(raft)) return;
+  if (!isDiskHung(raft)) return;
   disk.suspectUntil = now + raftTimes.diskSuspectMs;
   if (!hung) raft.effects.push({ kind: "event", event: { kind: "disk-hangs" } });
 }
@@ -37,7 +37,7 @@ export function watchDisk(raft: Raft, ranMs: number): void {
 /** Called when a write completes. */
 export function recordCompletedWrite(raft: Raft): void {
   const { disk } = raft;
-  if (diskHangs(raft))
+  if (isDiskHung(raft))
     raft.effects.push({ kind: "event", event: { kind: "disk-answers", afterMs: disk.pendingMs } });
   disk.pendingMs = 0;
 }

@@ -16,7 +16,7 @@ export type Input =
    * Append a command. Ignored unless this replica is the leader and is not transferring leadership (see `mayAppend`).
    */
   | { readonly kind: "propose"; readonly payload: Uint8Array }
-  /** Change the members. Ignored if `changeRefusal` gives a reason. Leaders promote learners without being asked. */
+  /** Change the members. Ignored if `findChangeRefusal` gives a reason. Leaders promote learners without being asked. */
   | { readonly kind: "change-membership"; readonly change: MembershipChange }
   /**
    * For `forMs`, a leader does not transfer leadership merely because it prefers another replica: somebody is about

@@ -6,7 +6,7 @@ import { acknowledge, Replica } from "./one-replica.test-support.ts";
 import { raftTimes } from "./raft-times.ts";
 
 /** A candidate of term 1 whose term and vote are not durable yet. */
-function candidateOfASlowDisk(): Replica {
+function candidateWithSlowDisk(): Replica {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.becomeCandidate();
@@ -15,12 +15,12 @@ function candidateOfASlowDisk(): Replica {
 }
 
 test("a candidate starts no new election while its vote requests are waiting for its disk", () => {
-  const replica = candidateOfASlowDisk();
+  const replica = candidateWithSlowDisk();
   for (let i = 0; i < 10; i++) replica.tick(500);
-  assert.deepEqual(replica.takeSent("vote-request"), []);
-  replica.persist();
+  assert.deepEqual(replica.takeSentMessages("vote-request"), []);
+  replica.completeWrites();
   assert.deepEqual(
-    replica.takeSent("vote-request").map(({ to, term, pre }) => [to, term, pre]),
+    replica.takeSentMessages("vote-request").map(({ to, term, pre }) => [to, term, pre]),
     [
       [2, 1, false],
       [3, 1, false],
@@ -29,9 +29,9 @@ test("a candidate starts no new election while its vote requests are waiting for
 });
 
 test("a candidate with a slow disk extends its election timeout to allow for equally slow voters", () => {
-  const replica = candidateOfASlowDisk();
+  const replica = candidateWithSlowDisk();
   replica.tick(600);
-  replica.persist();
+  replica.completeWrites();
   replica.tick(600);
   replica.tick(600);
   replica.receive("vote-reply", 2, 1);
@@ -43,18 +43,18 @@ test("a voter does not campaign while its vote is waiting for its disk", () => {
   replica.fastDisk = false;
   replica.receive("vote-request", 2, 1);
   replica.tick(1_000);
-  replica.persist();
+  replica.completeWrites();
   replica.tick(100);
-  assert.deepEqual(replica.takeSent("vote-request"), []);
+  assert.deepEqual(replica.takeSentMessages("vote-request"), []);
   assert.equal(replica.raft.role, "follower");
   replica.tick(1_000);
   assert.equal(replica.raft.role, "pre-candidate");
 });
 
 test("a candidate whose disk hung for 1,000 s campaigns again within seconds after the disk responds", () => {
-  const replica = candidateOfASlowDisk();
+  const replica = candidateWithSlowDisk();
   replica.tick(1_000_000);
-  replica.persist();
+  replica.completeWrites();
   replica.tick(5_000);
   assert.equal(replica.raft.role, "pre-candidate");
 });
@@ -66,7 +66,7 @@ test("a follower with a hung disk forgets a silent leader after the election tim
   assert.equal(replica.raft.leader, 2);
   replica.tick(1_000);
   assert.equal(replica.raft.leader, undefined);
-  assert.deepEqual(replica.takeSent("vote-request"), []);
+  assert.deepEqual(replica.takeSentMessages("vote-request"), []);
 });
 
 test("a leader does not step down for messages with a higher term from a replica that is not a member", () => {
@@ -96,7 +96,7 @@ test("a learner abstains instead of refusing its vote when its log is newer than
   replica.tick(1_000);
   replica.receive("vote-request", 2, 2);
   replica.receive("vote-request", 2, 3, { lastIndex: logIndex(1), lastTerm: term(1) });
-  const ballots = replica.takeSent("vote-reply").map(({ ballot }) => ballot);
+  const ballots = replica.takeSentMessages("vote-reply").map(({ ballot }) => ballot);
   assert.deepEqual(ballots, ["abstained", "granted"]);
 });
 
@@ -109,7 +109,7 @@ test("a replica that lost its log abstains from voting until the end of its reco
   replica.receive("vote-request", 2, 2, asked);
   replica.input({ kind: "recovered" });
   replica.receive("vote-request", 2, 3, asked);
-  const ballots = replica.takeSent("vote-reply").map(({ ballot }) => ballot);
+  const ballots = replica.takeSentMessages("vote-reply").map(({ ballot }) => ballot);
   assert.deepEqual(ballots, ["abstained", "granted"]);
 });
 

@@ -12,8 +12,17 @@ import { encodeMembership, isVoter } from "./membership.ts";
 import type { Ballot, VoteReply, VoteRequest } from "./message.ts";
 import { isHardStateDurable, sendAfterHardState } from "./persistence.ts";
 import { markUnreachable, newProgress } from "./progress.ts";
-import { tally } from "./quorum.ts";
-import { canServe, envelope, mayCampaign, peers, type Raft, send, silentSince, votersAbove } from "./raft.ts";
+import { tallyElection } from "./quorum.ts";
+import {
+  canServe,
+  countVotersWithHigherId,
+  envelope,
+  majoritySilentSince,
+  mayCampaign,
+  peerIds,
+  type Raft,
+  send,
+} from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
 import { refuseReads } from "./read-index.ts";
 import { clearDoubt } from "./replication.ts";
@@ -22,23 +31,23 @@ import { clearDoubt } from "./replication.ts";
  * When the leader's process has certainly exited, followers skip the election timeout. The one with the highest id
  * campaigns immediately, and each lower id waits this many milliseconds longer.
  */
-const leaderGoneStepMs = 20;
+const leaderGoneStaggerMs = 20;
 /**
  * The interval between pre-vote attempts. It is short because a pre-vote changes no state, and other replicas may
  * notice a dead leader only slightly later.
  */
 const preVoteRetryMs = 50;
-const notReadyDelayMs = 2 * raftTimes.electionTimeoutSpreadMs;
+const notReadyElectionDelayMs = 2 * raftTimes.electionTimeoutSpreadMs;
 /** The longest back-off after failed elections, in units of `electionTimeoutSpreadMs`: about 5 s. */
 const backoffFactorMax = 31;
 /**
  * The cap on the write latency that a candidate assumes for the voters' disks. A longer write of its own suggests a
  * hung disk, and says nothing about theirs.
  */
-const slowWriteMs = 1_500;
+const assumedWriteMsMax = 1_500;
 
-function rank({ log, config }: Raft, without: ReplicaId | undefined): number {
-  return votersAbove(log.members, config.id, without);
+function countHigherIdVoters({ log, config }: Raft, without: ReplicaId | undefined): number {
+  return countVotersWithHigherId(log.members, config.id, without);
 }
 
 /**
@@ -46,12 +55,12 @@ function rank({ log, config }: Raft, without: ReplicaId | undefined): number {
  * other replica can win, it still becomes leader, until it can transfer leadership.
  */
 function extraElectionDelayMs(raft: Raft): number {
-  return canServe(raft) ? 0 : notReadyDelayMs;
+  return canServe(raft) ? 0 : notReadyElectionDelayMs;
 }
 
 function resetElectionTimer(raft: Raft): void {
   const spread = raftTimes.electionTimeoutSpreadMs;
-  const bias = (rank(raft, undefined) * spread) / 2;
+  const bias = (countHigherIdVoters(raft, undefined) * spread) / 2;
   const timeoutMs = raftTimes.electionTimeoutMinMs + bias + (raft.config.random() * spread) / 2;
   raft.electionAt = raft.now + timeoutMs + extraElectionDelayMs(raft);
 }
@@ -126,7 +135,7 @@ export function startElection(raft: Raft, transfer: boolean): void {
 
 function requestVotes(raft: Raft, pre: boolean, transfer: boolean): void {
   raft.ballots = new Map([[raft.config.id, raft.doubtful ? "doubtful" : "granted"]]);
-  for (const to of peers(raft)) {
+  for (const to of peerIds(raft)) {
     if (!isVoter(raft.log.members, to)) continue;
     const request = {
       ...envelope(raft, to),
@@ -155,7 +164,7 @@ function requestVotes(raft: Raft, pre: boolean, transfer: boolean): void {
 export function extendElectionTimeout(raft: Raft, tookMs: number): void {
   if (raft.leader !== undefined) return;
   raft.electionAt += tookMs;
-  if (raft.role === "candidate") raft.electionAt += 2 * Math.min(tookMs, slowWriteMs);
+  if (raft.role === "candidate") raft.electionAt += 2 * Math.min(tookMs, assumedWriteMsMax);
 }
 
 /** Counts the votes again after a candidate's own vote has become durable. If it is the only voter, it wins now. */
@@ -167,7 +176,7 @@ function decideElection(raft: Raft): void {
   // Do not become leader before the term is durable. Otherwise a learner could hear of the term, and after a crash this
   // replica could begin the same term again.
   if (raft.role === "candidate" && !isHardStateDurable(raft)) return;
-  const result = tally(raft.ballots, present(raft.log.members, "a candidate knows the members"));
+  const result = tallyElection(raft.ballots, present(raft.log.members, "a candidate knows the members"));
   if (result === "open") return;
   if (result === "lost") becomeFollower(raft, raft.term, undefined);
   else if (raft.role === "pre-candidate") startElection(raft, false);
@@ -184,7 +193,7 @@ function becomeLeader(raft: Raft): void {
   raft.electionAttempts = 0;
   raft.leaderState = {
     progress: new Map(
-      peers(raft).map((peer) => [peer, newProgress(last, raft.now, isVoter(raft.log.members, peer))]),
+      peerIds(raft).map((peer) => [peer, newProgress(last, raft.now, isVoter(raft.log.members, peer))]),
     ),
     round: 0,
     roundsSent: [],
@@ -219,7 +228,7 @@ function becomeLeader(raft: Raft): void {
  * Whether this vote request is part of a leadership transfer. A leader disbelieves that claim from a replica that is no
  * longer a member.
  */
-function isRequestedByLeader({ leaderState }: Raft, { transfer, from }: VoteRequest): boolean {
+function isTransferElection({ leaderState }: Raft, { transfer, from }: VoteRequest): boolean {
   return transfer && (leaderState === undefined || leaderState.progress.has(from));
 }
 
@@ -227,8 +236,8 @@ function isRequestedByLeader({ leaderState }: Raft, { transfer, from }: VoteRequ
  * Whether this replica has recently heard from a leader (or, as leader, from a majority). If so, it ignores candidates
  * (Raft thesis 6.2).
  */
-function hearsLeader(raft: Raft): boolean {
-  const since = raft.leaderState === undefined ? raft.leaderContactAt : silentSince(raft.leaderState);
+function hasRecentLeaderContact(raft: Raft): boolean {
+  const since = raft.leaderState === undefined ? raft.leaderContactAt : majoritySilentSince(raft.leaderState);
   return since !== undefined && raft.now - since < raftTimes.electionTimeoutMinMs;
 }
 
@@ -240,10 +249,10 @@ function hearsLeader(raft: Raft): boolean {
  * voter. The membership entry that says so may not have arrived yet.
  */
 export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
-  if (!isRequestedByLeader(raft, message) && hearsLeader(raft)) return;
+  if (!isTransferElection(raft, message) && hasRecentLeaderContact(raft)) return;
   const leasesDrained = !message.pre && hasDrainedLeases(raft, message.term);
   if (!message.pre && message.term > raft.term) becomeFollower(raft, message.term, undefined);
-  const ballot = ballotFor(raft, message);
+  const ballot = decideBallot(raft, message);
   // Stop waiting for the preferred leader to campaign, because its log may be too old to win.
   if (ballot === "refused") raft.yieldsUntil = raft.now;
   const reply = {
@@ -270,7 +279,7 @@ export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
   sendAfterHardState(raft, reply);
 }
 
-function ballotFor(raft: Raft, { pre, from, term: asked, lastIndex, lastTerm }: VoteRequest): Ballot {
+function decideBallot(raft: Raft, { pre, from, term: asked, lastIndex, lastTerm }: VoteRequest): Ballot {
   const { term: own, votedFor, recovery, log, config, doubtful } = raft;
   if (pre ? asked <= own : asked < own) return "refused";
   // A replica that is recovering from a lost disk must not vote: it may already have voted in this term, and lost that
@@ -320,6 +329,6 @@ export function handlePeerGone(raft: Raft, peer: ReplicaId): void {
   if (raft.leader !== peer || raft.role === "leader") return;
   const without = raft.leader;
   becomeFollower(raft, raft.term, undefined);
-  const waitMs = leaderGoneStepMs * (rank(raft, without) + raft.config.random());
+  const waitMs = leaderGoneStaggerMs * (countHigherIdVoters(raft, without) + raft.config.random());
   raft.electionAt = raft.now + waitMs + extraElectionDelayMs(raft);
 }

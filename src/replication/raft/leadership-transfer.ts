@@ -8,7 +8,7 @@
 import { present } from "../../lib/assert.ts";
 import type { ReplicaId } from "../../lib/units.ts";
 import { progressOf, replicateToAll } from "./append-sender.ts";
-import { diskHangs } from "./disk-health.ts";
+import { isDiskHung } from "./disk-health.ts";
 import { allLeasesExpired, formerLeaseWaitMs } from "./leases.ts";
 import { voterCount } from "./membership.ts";
 import { countsTowardMajority, isResponsive } from "./progress.ts";
@@ -18,22 +18,22 @@ import {
   envelope,
   type LeaderState,
   majorityHasDiskSpace,
-  peers,
+  peerIds,
   type Raft,
   send,
 } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
 
 /** A follower counts as caught up if it lacks at most this many entries. */
-const caughtUpEntries = 1_000;
+const caughtUpLagEntriesMax = 1_000;
 /**
  * Leadership is not transferred to a follower whose response time exceeds the fastest follower's times this factor,
- * plus `slowerMsMax`.
+ * plus `targetLatencyMarginMs`.
  */
-const slowerFactorMax = 2;
-const slowerMsMax = 20;
+const targetLatencyFactorMax = 2;
+const targetLatencyMarginMs = 20;
 /** How long the follower that is to take over leadership has to win its election. */
-const targetTimeoutMs = raftTimes.electionTimeoutMinMs;
+const targetElectionTimeoutMs = raftTimes.electionTimeoutMinMs;
 /**
  * After a failed transfer, how long a leader that is unfit to lead (for example because its disk is full) waits before
  * it tries again.
@@ -42,20 +42,20 @@ const retryTransferMs = 1_000;
 
 /** Begin, continue or abort a transfer. Called at every tick of a leader. */
 export function updateTransfer(raft: Raft, leaderState: LeaderState): void {
-  updateCaughtUp(raft, leaderState);
+  updateCaughtUpTimes(raft, leaderState);
   if (leaderState.transfer !== undefined) {
     if (raft.now < leaderState.transfer.deadline) advanceTransfer(raft, leaderState);
     else abortTransfer(raft, leaderState);
     return;
   }
   if (raft.commit < leaderState.termStartIndex) return;
-  const target = chooseTarget(raft, leaderState);
+  const target = chooseTransferTarget(raft, leaderState);
   if (target !== undefined) beginTransfer(raft, leaderState, target);
 }
 
-function chooseTarget(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
-  if (diskHangs(raft)) return targetForHungDisk(raft, leaderState);
-  return canServe(raft) ? preferredTarget(raft, leaderState) : readyTarget(raft, leaderState);
+function chooseTransferTarget(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
+  if (isDiskHung(raft)) return targetForHungDisk(raft, leaderState);
+  return canServe(raft) ? findHigherIdTarget(raft, leaderState) : targetForUnfitLeader(raft, leaderState);
 }
 
 /**
@@ -70,7 +70,7 @@ export function postponeTransfer({ leaderState, now }: Raft, forMs: number): voi
 /** Starts a requested leadership transfer to a voter that is caught up and able to serve clients, if there is one. */
 export function transferLeadership(raft: Raft, leaderState: LeaderState): void {
   if (leaderState.transfer !== undefined || raft.commit < leaderState.termStartIndex) return;
-  const target = caughtUpVoter(raft, leaderState);
+  const target = findCaughtUpVoter(raft, leaderState);
   if (target !== undefined) beginTransfer(raft, leaderState, target);
 }
 
@@ -80,31 +80,33 @@ function beginTransfer(raft: Raft, leaderState: LeaderState, target: ReplicaId):
   leaderState.transfer = {
     to: target,
     stage: "draining",
-    deadline: raft.now + formerLeaseWaitMs(raft) + targetTimeoutMs,
+    deadline: raft.now + formerLeaseWaitMs(raft) + targetElectionTimeoutMs,
   };
   raft.effects.push({ kind: "event", event: { kind: "transfer-started", to: target } });
-  if (leaderState.leases.size > 0 && !diskHangs(raft)) raft.effects.push({ kind: "leases-recalled" });
+  if (leaderState.leases.size > 0 && !isDiskHung(raft)) raft.effects.push({ kind: "leases-recalled" });
   advanceTransfer(raft, leaderState);
 }
 
-function updateCaughtUp(raft: Raft, leaderState: LeaderState): void {
+function updateCaughtUpTimes(raft: Raft, leaderState: LeaderState): void {
   for (const progress of leaderState.progress.values()) {
     const isReady =
       progress.readiness === "ready" && progress.knowsMembers && progress.diskSpace === "available";
     const isCaughtUp =
-      isReady && isResponsive(progress, raft.now) && progress.match + caughtUpEntries >= raft.log.lastIndex;
+      isReady &&
+      isResponsive(progress, raft.now) &&
+      progress.match + caughtUpLagEntriesMax >= raft.log.lastIndex;
     if (!isCaughtUp) progress.caughtUpSince = undefined;
     else progress.caughtUpSince ??= raft.now;
   }
 }
 
-function preferredTarget(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
+function findHigherIdTarget(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
   if (raft.now < leaderState.nextTransferAt) return undefined;
   let target: ReplicaId | undefined;
-  for (const peer of peers(raft)) {
+  for (const peer of peerIds(raft)) {
     const { voter, caughtUpSince: since } = progressOf(raft, peer);
     if (!voter || since === undefined || raft.now - since < raftTimes.transferStableMs) continue;
-    if (peer > (target ?? raft.config.id) && !isSlow(raft, leaderState, peer)) target = peer;
+    if (peer > (target ?? raft.config.id) && !isFollowerSlow(raft, leaderState, peer)) target = peer;
   }
   return target;
 }
@@ -113,11 +115,11 @@ function preferredTarget(raft: Raft, leaderState: LeaderState): ReplicaId | unde
  * Whether the follower responds much more slowly than another follower, even one that is currently down. As leader, it
  * would delay every order, and it would not hand leadership back when the faster follower returns.
  */
-function isSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId): boolean {
+function isFollowerSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId): boolean {
   let fastestMs = Number.POSITIVE_INFINITY;
   for (const [other, { voter, answerMs }] of progress)
     if (other !== peer && voter) fastestMs = Math.min(fastestMs, answerMs);
-  return progressOf(raft, peer).answerMs > fastestMs * slowerFactorMax + slowerMsMax;
+  return progressOf(raft, peer).answerMs > fastestMs * targetLatencyFactorMax + targetLatencyMarginMs;
 }
 
 /**
@@ -125,15 +127,15 @@ function isSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId): boolean
  * full. Any caught-up voter will do, without the usual waiting time. But if most disks are full, a successor could
  * commit nothing either, so the leader stays and at least answers reads.
  */
-function readyTarget(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
+function targetForUnfitLeader(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
   if (raft.now < leaderState.nextForcedTransferAt || (raft.stateMachineReady && !majorityHasDiskSpace(raft)))
     return undefined;
-  return caughtUpVoter(raft, leaderState);
+  return findCaughtUpVoter(raft, leaderState);
 }
 
 /** Returns the voter with the highest id that is caught up and able to serve clients. */
-function caughtUpVoter(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
-  return peers(raft).findLast((peer) => {
+function findCaughtUpVoter(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
+  return peerIds(raft).findLast((peer) => {
     const progress = leaderState.progress.get(peer);
     return progress?.voter === true && progress.caughtUpSince !== undefined;
   });
@@ -146,7 +148,7 @@ function caughtUpVoter(raft: Raft, leaderState: LeaderState): ReplicaId | undefi
  */
 function targetForHungDisk(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
   if (raft.now < leaderState.nextForcedTransferAt) return undefined;
-  const healthy = peers(raft).filter((peer) => {
+  const healthy = peerIds(raft).filter((peer) => {
     const progress = progressOf(raft, peer);
     // Exclude followers that restarted and may still lack entries that they had acknowledged. Their votes count only if
     // all voters agree, and the leader's hung disk prevents it from voting.
@@ -177,9 +179,9 @@ export function advanceTransfer(raft: Raft, leaderState: LeaderState): void {
   if (transfer.stage === "draining") {
     // Draining the leases helps only if this leader can then report that in its vote (leases.ts). With a hung disk, the
     // vote would come too late. So skip the wait here; the new leader will wait instead.
-    if (!diskHangs(raft) && !allLeasesExpired(raft, leaderState)) return;
+    if (!isDiskHung(raft) && !allLeasesExpired(raft, leaderState)) return;
     transfer.stage = "catching-up";
-    transfer.deadline = raft.now + targetTimeoutMs;
+    transfer.deadline = raft.now + targetElectionTimeoutMs;
     raft.effects.push({ kind: "leadership" });
     replicateToAll(raft);
   }

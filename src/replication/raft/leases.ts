@@ -69,7 +69,7 @@ export function grantLease(raft: Raft, holder: number, fresh: boolean): void {
   const { leaderState } = raft;
   const held = leaderState?.leases.get(holder);
   assert(!fresh || held === undefined, () => `holder number ${holder} was used before`);
-  const remainingMs = leaderState === undefined ? 0 : grantableMs(raft, leaderState);
+  const remainingMs = leaderState === undefined ? 0 : grantableLeaseMs(raft, leaderState);
   const live = fresh || (held !== undefined && held.expiresAt > raft.now);
   if (leaderState === undefined || !live || remainingMs <= (fresh ? newLeaseMsMin : 0)) {
     raft.effects.push({ kind: "lease-refused", holder });
@@ -78,19 +78,19 @@ export function grantLease(raft: Raft, holder: number, fresh: boolean): void {
   const expiresAt = raft.now + remainingMs * leaseTimes.driftMargin;
   if (held !== undefined) held.expiresAt = Math.max(held.expiresAt, expiresAt);
   else {
-    removeExpired(raft, leaderState);
+    removeExpiredLeases(raft, leaderState);
     leaderState.leases.set(holder, { expiresAt, acknowledged: raft.log.lastIndex });
   }
   raft.effects.push({ kind: "lease-granted", holder, remainingMs });
 }
 
 /** Remove expired leases. They have no effect, but would accumulate. */
-function removeExpired({ now }: Raft, { leases }: LeaderState): void {
+function removeExpiredLeases({ now }: Raft, { leases }: LeaderState): void {
   for (const [holder, { expiresAt }] of leases) if (expiresAt <= now) leases.delete(holder);
 }
 
 /** The duration, in milliseconds, of a lease that is granted now. Zero or less if none may be granted. */
-function grantableMs({ config, commit, now }: Raft, leaderState: LeaderState): number {
+function grantableLeaseMs({ config, commit, now }: Raft, leaderState: LeaderState): number {
   // Grant no lease before a majority has confirmed a heartbeat, before all entries of former leaders are committed, or
   // during a leadership transfer.
   if (

@@ -46,14 +46,14 @@ function memoryBytes(entry: Entry): number {
 
 export class LogView {
   #base: LogBase;
-  #runs: TermRun[];
+  #termRuns: TermRun[];
   readonly #memberships: MembershipHistory;
-  readonly #tailBytes: number;
-  /** The newest entries, which are cached in memory. The slots before the offset `#head` have been evicted. */
+  readonly #tailBytesMax: number;
+  /** The newest entries, which are cached in memory. The slots before the offset `#tailStartOffset` have been evicted. */
   #tail: Entry[];
-  #head = 0;
-  #bytes = 0;
-  #last: LogIndex;
+  #tailStartOffset = 0;
+  #tailMemoryBytes = 0;
+  #lastIndex: LogIndex;
 
   constructor(
     base: LogBase,
@@ -65,12 +65,12 @@ export class LogView {
   ) {
     assert(lastIndex >= base.index, "the last entry is not before the base");
     this.#base = base;
-    this.#runs = [...runs];
+    this.#termRuns = [...runs];
     this.#memberships = new MembershipHistory(memberships);
-    this.#last = lastIndex;
+    this.#lastIndex = lastIndex;
     this.#tail = [...tail];
-    this.#tailBytes = tailBytes;
-    for (const entry of tail) this.#bytes += memoryBytes(entry);
+    this.#tailBytesMax = tailBytes;
+    for (const entry of tail) this.#tailMemoryBytes += memoryBytes(entry);
     assert(tail.length === 0 || tail.at(-1)?.index === lastIndex, "the tail ends the log");
   }
 
@@ -79,11 +79,11 @@ export class LogView {
   }
 
   get lastIndex(): LogIndex {
-    return this.#last;
+    return this.#lastIndex;
   }
 
   get lastTerm(): Term {
-    return this.#runs.at(-1)?.term ?? this.#base.term;
+    return this.#termRuns.at(-1)?.term ?? this.#base.term;
   }
 
   /** The members according to the newest membership entry, committed or not; `undefined` if the log contains none. */
@@ -124,7 +124,7 @@ export class LogView {
 
   /** The index of the oldest entry that is cached in memory, or `lastIndex + 1` if none is. */
   get tailFrom(): LogIndex {
-    return logIndex(this.#last - (this.#tail.length - this.#head) + 1);
+    return logIndex(this.#lastIndex - (this.#tail.length - this.#tailStartOffset) + 1);
   }
 
   /**
@@ -132,9 +132,9 @@ export class LogView {
    * term 0.
    */
   termAt(index: LogIndex): Term | undefined {
-    if (index > this.#last || index < this.#base.index) return undefined;
-    for (let i = this.#runs.length - 1; i >= 0; i--) {
-      const run = this.#runs[i] as TermRun;
+    if (index > this.#lastIndex || index < this.#base.index) return undefined;
+    for (let i = this.#termRuns.length - 1; i >= 0; i--) {
+      const run = this.#termRuns[i] as TermRun;
       if (run.from <= index) return run.term;
     }
     return this.#base.term;
@@ -150,9 +150,9 @@ export class LogView {
 
   /** The last index at or before `index` whose term is at most `limit`; `undefined` if that entry was compacted. */
   lastIndexWithTermAtMost(index: LogIndex, limit: Term): LogIndex | undefined {
-    let end = Math.min(index, this.#last);
-    for (let i = this.#runs.length - 1; i >= 0; i--) {
-      const run = this.#runs[i] as TermRun;
+    let end = Math.min(index, this.#lastIndex);
+    for (let i = this.#termRuns.length - 1; i >= 0; i--) {
+      const run = this.#termRuns[i] as TermRun;
       if (run.from > end) continue;
       if (run.term <= limit) return logIndex(end);
       end = run.from - 1;
@@ -163,32 +163,36 @@ export class LogView {
 
   /** Whether a log that ends with (`index`, `lastTerm`) is at least as up to date as this one (§5.4.1). */
   isUpToDate(index: LogIndex, lastTerm: Term): boolean {
-    return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && index >= this.#last);
+    return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && index >= this.#lastIndex);
   }
 
   append(entry: Entry): void {
-    assert(entry.index === this.#last + 1, () => `append of entry ${entry.index} after entry ${this.#last}`);
+    assert(
+      entry.index === this.#lastIndex + 1,
+      () => `append of entry ${entry.index} after entry ${this.#lastIndex}`,
+    );
     assert(entry.term >= this.lastTerm, () => `entry of term ${entry.term} after term ${this.lastTerm}`);
     if (entry.kind === "membership")
       this.#memberships.add({ from: entry.index, members: decodeMembership(entry.payload) });
-    if (entry.term !== this.lastTerm) this.#runs.push({ from: entry.index, term: entry.term });
+    if (entry.term !== this.lastTerm) this.#termRuns.push({ from: entry.index, term: entry.term });
     this.#tail.push(entry);
-    this.#bytes += memoryBytes(entry);
-    this.#last = entry.index;
+    this.#tailMemoryBytes += memoryBytes(entry);
+    this.#lastIndex = entry.index;
   }
 
   /** Remove the entry at `index` and all that follow it. */
   truncate(index: LogIndex): void {
     assert(
-      index > this.#base.index && index <= this.#last,
-      () => `cannot truncate at ${index}: the last entry is ${this.#last}`,
+      index > this.#base.index && index <= this.#lastIndex,
+      () => `cannot truncate at ${index}: the last entry is ${this.#lastIndex}`,
     );
-    while (this.#last >= index && this.#tail.length > this.#head) {
-      this.#bytes -= memoryBytes(present(this.#tail.pop(), "the tail's last entry"));
-      this.#last = logIndex(this.#last - 1);
+    while (this.#lastIndex >= index && this.#tail.length > this.#tailStartOffset) {
+      this.#tailMemoryBytes -= memoryBytes(present(this.#tail.pop(), "the tail's last entry"));
+      this.#lastIndex = logIndex(this.#lastIndex - 1);
     }
-    this.#last = logIndex(index - 1);
-    while (this.#runs.length > 0 && present(this.#runs.at(-1), "last run").from >= index) this.#runs.pop();
+    this.#lastIndex = logIndex(index - 1);
+    while (this.#termRuns.length > 0 && present(this.#termRuns.at(-1), "last run").from >= index)
+      this.#termRuns.pop();
     this.#memberships.truncate(index);
   }
 
@@ -197,10 +201,10 @@ export class LogView {
    * an empty list if `from` is beyond the log, and `undefined` if that entry is no longer in memory.
    */
   slice(from: LogIndex, maxBytes: number): readonly Entry[] | undefined {
-    if (from > this.#last) return [];
+    if (from > this.#lastIndex) return [];
     const first = this.tailFrom;
     if (from < first) return undefined;
-    const start = this.#head + (from - first);
+    const start = this.#tailStartOffset + (from - first);
     let end = start;
     let bytes = 0;
     while (end < this.#tail.length) {
@@ -215,13 +219,13 @@ export class LogView {
   compact(base: LogBase): void {
     if (base.index <= this.#base.index) return;
     assert(this.termAt(base.index) === base.term, () => `entry ${base.index} is not of term ${base.term}`);
-    while (this.#head < this.#tail.length && this.tailFrom <= base.index) this.#dropFirst();
-    const kept = this.#runs.findLastIndex((run) => run.from <= base.index + 1);
-    this.#runs.splice(0, Math.max(0, kept));
-    const [first] = this.#runs;
+    while (this.#tailStartOffset < this.#tail.length && this.tailFrom <= base.index) this.#evictOldestEntry();
+    const kept = this.#termRuns.findLastIndex((run) => run.from <= base.index + 1);
+    this.#termRuns.splice(0, Math.max(0, kept));
+    const [first] = this.#termRuns;
     const from = logIndex(base.index + 1);
-    if (first !== undefined && first.from < from) this.#runs[0] = { from, term: first.term };
-    if (this.#last === base.index) this.#runs = [];
+    if (first !== undefined && first.from < from) this.#termRuns[0] = { from, term: first.term };
+    if (this.#lastIndex === base.index) this.#termRuns = [];
     this.#memberships.compact(base.index);
     this.#base = base;
   }
@@ -229,12 +233,12 @@ export class LogView {
   /** Make this an empty log that continues after `base`. The members are then unknown until a leader sends them. */
   reset(base: LogBase): void {
     this.#base = base;
-    this.#runs = [];
+    this.#termRuns = [];
     this.#memberships.clear();
     this.#tail = [];
-    this.#head = 0;
-    this.#bytes = 0;
-    this.#last = base.index;
+    this.#tailStartOffset = 0;
+    this.#tailMemoryBytes = 0;
+    this.#lastIndex = base.index;
   }
 
   /**
@@ -242,18 +246,22 @@ export class LogView {
    * `durable` are never evicted, because they are not on disk yet.
    */
   trim(durable: LogIndex): void {
-    while (this.#bytes > this.#tailBytes && this.tailFrom <= durable && this.#head < this.#tail.length) {
-      this.#dropFirst();
+    while (
+      this.#tailMemoryBytes > this.#tailBytesMax &&
+      this.tailFrom <= durable &&
+      this.#tailStartOffset < this.#tail.length
+    ) {
+      this.#evictOldestEntry();
     }
-    if (this.#head > 1_024 && this.#head * 2 > this.#tail.length) {
-      this.#tail = this.#tail.slice(this.#head);
-      this.#head = 0;
+    if (this.#tailStartOffset > 1_024 && this.#tailStartOffset * 2 > this.#tail.length) {
+      this.#tail = this.#tail.slice(this.#tailStartOffset);
+      this.#tailStartOffset = 0;
     }
   }
 
-  #dropFirst(): void {
-    this.#bytes -= memoryBytes(this.#tail[this.#head] as Entry);
-    this.#tail[this.#head] = droppedEntryPlaceholder;
-    this.#head++;
+  #evictOldestEntry(): void {
+    this.#tailMemoryBytes -= memoryBytes(this.#tail[this.#tailStartOffset] as Entry);
+    this.#tail[this.#tailStartOffset] = droppedEntryPlaceholder;
+    this.#tailStartOffset++;
   }
 }

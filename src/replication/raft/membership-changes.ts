@@ -38,11 +38,11 @@ export type ChangeRefusal =
   /** The change would remove the leader. The leader transfers leadership instead; ask its successor. */
   | "leads";
 
-export function changeRefusal(raft: Raft, change: MembershipChange): ChangeRefusal | undefined {
+export function findChangeRefusal(raft: Raft, change: MembershipChange): ChangeRefusal | undefined {
   const { leaderState, log } = raft;
   if (leaderState === undefined || leaderState.transfer !== undefined || !mayAppend(raft))
     return "not-leading";
-  const after = applyChange(membersOf(raft), change);
+  const after = applyChange(currentMembers(raft), change);
   if (after === undefined) return "pointless";
   // Refuse until the newest membership entry is committed. A term's first entry is a membership entry, so this also
   // waits for the term's first commit.
@@ -50,7 +50,7 @@ export function changeRefusal(raft: Raft, change: MembershipChange): ChangeRefus
   if (change.kind === "promote" && !isPromotable(leaderState.progress.get(change.id))) return "not-ready";
   // Check this before checking whether the leader would be removed, so that an impossible change does not trigger a
   // leadership transfer.
-  if (!majorityAnswers(raft, leaderState, after, change.kind === "remove")) return "no-majority";
+  if (!isMajorityResponsive(raft, leaderState, after, change.kind === "remove")) return "no-majority";
   return isVoter(after, raft.config.id) ? undefined : "leads";
 }
 
@@ -62,7 +62,7 @@ function isPromotable(progress: Progress | undefined): boolean {
   return progress?.caughtUpSince !== undefined && progress.match >= progress.catchUpIndex;
 }
 
-function membersOf({ log }: Raft): Membership {
+function currentMembers({ log }: Raft): Membership {
   return present(log.members, "a leader knows the members");
 }
 
@@ -70,7 +70,7 @@ function membersOf({ log }: Raft): Membership {
  * Whether a majority of the voters in `members` is responsive. With `needsState`, only voters with a complete state
  * machine count. That matters before a removal, because the removed member may have the only other copy of the state.
  */
-function majorityAnswers(
+function isMajorityResponsive(
   raft: Raft,
   leaderState: LeaderState,
   members: Membership,
@@ -92,12 +92,12 @@ function majorityAnswers(
   return answering >= majority(voterCount(members));
 }
 
-/** Starts a membership change, unless `changeRefusal` refuses it. */
+/** Starts a membership change, unless `findChangeRefusal` refuses it. */
 export function changeMembership(raft: Raft, change: MembershipChange): void {
-  const refusal = changeRefusal(raft, change);
+  const refusal = findChangeRefusal(raft, change);
   if (refusal === "leads" && raft.leaderState !== undefined) transferLeadership(raft, raft.leaderState);
   if (refusal !== undefined) return;
-  appendMembership(raft, present(applyChange(membersOf(raft), change), "a change with an effect"));
+  appendMembership(raft, present(applyChange(currentMembers(raft), change), "a change with an effect"));
 }
 
 /** Promotes a learner to voter if it has caught up and is able to serve clients. Called at every tick of a leader. */
@@ -105,7 +105,7 @@ export function promoteLearner(raft: Raft, leaderState: LeaderState): void {
   for (const [id, progress] of leaderState.progress) {
     if (progress.voter || !isPromotable(progress)) continue;
     const change: MembershipChange = { kind: "promote", id };
-    if (changeRefusal(raft, change) !== undefined) continue;
+    if (findChangeRefusal(raft, change) !== undefined) continue;
     changeMembership(raft, change);
     return;
   }
@@ -116,7 +116,7 @@ export function promoteLearner(raft: Raft, leaderState: LeaderState): void {
  * changes nothing, so it need not wait for an earlier change to commit.
  */
 export function repeatMembership(raft: Raft): void {
-  if (mayAppend(raft)) appendMembership(raft, membersOf(raft));
+  if (mayAppend(raft)) appendMembership(raft, currentMembers(raft));
 }
 
 /**

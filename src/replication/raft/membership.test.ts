@@ -15,25 +15,25 @@ import {
 } from "./membership.ts";
 import { MembershipHistory } from "./membership-history.ts";
 
-const anId = fc.integer({ min: 1, max: 9 }).map(replicaId);
-const aChange: fc.Arbitrary<MembershipChange> = fc.oneof(
-  fc.record({ kind: fc.constant("add" as const), id: anId, address: fc.string() }),
-  fc.record({ kind: fc.constantFrom("promote" as const, "remove" as const), id: anId }),
+const arbitraryId = fc.integer({ min: 1, max: 9 }).map(replicaId);
+const arbitraryChange: fc.Arbitrary<MembershipChange> = fc.oneof(
+  fc.record({ kind: fc.constant("add" as const), id: arbitraryId, address: fc.string() }),
+  fc.record({ kind: fc.constantFrom("promote" as const, "remove" as const), id: arbitraryId }),
 );
-const changes = fc.array(aChange, { maxLength: 30 });
+const arbitraryChanges = fc.array(arbitraryChange, { maxLength: 30 });
 
-function ids(members: Membership): readonly number[] {
+function memberIds(members: Membership): readonly number[] {
   return members.map(({ id }) => id);
 }
 
 test("every membership change keeps the members sorted and unique, changes at most one voter, and leaves at least one voter", () => {
   fc.assert(
-    fc.property(changes, (all) => {
+    fc.property(arbitraryChanges, (all) => {
       let members = bootstrapMembership([replicaId(2), replicaId(1)]);
       for (const change of all) {
         const after = applyChange(members, change);
         if (after === undefined) continue;
-        assert.deepEqual(ids(after), [...new Set(ids(after))].sort());
+        assert.deepEqual(memberIds(after), [...new Set(memberIds(after))].sort());
         assert.ok(Math.abs(voterCount(after) - voterCount(members)) <= 1);
         assert.ok(voterCount(after) > 0);
         assert.equal(isVoter(after, change.id), change.kind === "promote");

@@ -11,7 +11,7 @@ import type { Entry, Message } from "./message.ts";
 import { createRaft, type Raft } from "./raft.ts";
 import { step } from "./step.ts";
 
-interface Start {
+interface ReplicaOptions {
   readonly term?: number;
   readonly votedFor?: number;
   /** The initial log, given as the term of each entry. */
@@ -22,10 +22,13 @@ interface Start {
   readonly recovering?: boolean;
 }
 
-type Kind = Message["kind"];
-type OfKind<K extends Kind> = Message & { readonly kind: K };
-type Fields<K extends Kind> = Partial<{
-  [Name in Exclude<keyof OfKind<K>, "kind" | "from" | "to" | "incarnation" | "term">]: OfKind<K>[Name];
+type MessageKind = Message["kind"];
+type MessageOfKind<K extends MessageKind> = Message & { readonly kind: K };
+type MessageFields<K extends MessageKind> = Partial<{
+  [Name in Exclude<
+    keyof MessageOfKind<K>,
+    "kind" | "from" | "to" | "incarnation" | "term"
+  >]: MessageOfKind<K>[Name];
 }>;
 
 export function entry(index: number, ofTerm: number): Entry {
@@ -37,7 +40,7 @@ export function entry(index: number, ofTerm: number): Entry {
   };
 }
 
-const defaults = {
+const defaultFieldsByKind = {
   "vote-request": { pre: false, lastIndex: logIndex(0), lastTerm: term(0), transfer: false },
   "vote-reply": { pre: false, requestIncarnation: 1, ballot: "granted", leasesDrained: false },
   append: {
@@ -66,7 +69,7 @@ const defaults = {
   "recover-request": {},
   "recover-grant": { requestIncarnation: 1, index: logIndex(0) },
   "stale-incarnation": { newestKnown: 1 },
-} satisfies { [K in Kind]: Required<Fields<K>> };
+} satisfies { [K in MessageKind]: Required<MessageFields<K>> };
 
 /** The size of the in-memory entry cache: enough for about 200 of the tests' entries. */
 const tailBytes = 100_000;
@@ -81,9 +84,9 @@ export class Replica {
   /** Whether writes become durable at once. */
   fastDisk = true;
   #effects: Effect[] = [];
-  #writes: number[] = [];
+  #pendingTickets: number[] = [];
 
-  constructor(start: Start = {}) {
+  constructor(start: ReplicaOptions = {}) {
     const entries = (start.log ?? []).map((ofTerm, i) => entry(i + 1, ofTerm));
     const runs: TermRun[] = entries.map((each) => ({ from: each.index, term: each.term }));
     const lastTerm = entries.at(-1)?.term ?? 0;
@@ -114,13 +117,13 @@ export class Replica {
   input(input: Input): void {
     const effects = step(this.raft, this.now, input);
     this.#effects.push(...effects);
-    for (const effect of effects) if ("ticket" in effect) this.#writes.push(effect.ticket);
-    if (this.fastDisk) this.persist();
+    for (const effect of effects) if ("ticket" in effect) this.#pendingTickets.push(effect.ticket);
+    if (this.fastDisk) this.completeWrites();
   }
 
-  persist(): void {
-    const ticket = this.#writes.at(-1);
-    this.#writes = [];
+  completeWrites(): void {
+    const ticket = this.#pendingTickets.at(-1);
+    this.#pendingTickets = [];
     if (ticket !== undefined) this.input({ kind: "persisted", ticket });
   }
 
@@ -129,11 +132,11 @@ export class Replica {
     this.input({ kind: "tick" });
   }
 
-  receive<K extends Kind>(kind: K, from: number, ofTerm: number, fields: Fields<K> = {}): void {
+  receive<K extends MessageKind>(kind: K, from: number, ofTerm: number, fields: MessageFields<K> = {}): void {
     const envelope = { kind, from: replicaId(from), to: replicaId(1), incarnation: 1, term: term(ofTerm) };
     this.input({
       kind: "message",
-      message: { ...defaults[kind], ...fields, ...envelope } as unknown as Message,
+      message: { ...defaultFieldsByKind[kind], ...fields, ...envelope } as unknown as Message,
     });
   }
 
@@ -144,13 +147,13 @@ export class Replica {
     return effects;
   }
 
-  takeSent<K extends Kind>(kind: K): readonly OfKind<K>[] {
+  takeSentMessages<K extends MessageKind>(kind: K): readonly MessageOfKind<K>[] {
     return this.takeEffects().flatMap((effect) =>
-      effect.kind === "send" && effect.message.kind === kind ? [effect.message as OfKind<K>] : [],
+      effect.kind === "send" && effect.message.kind === kind ? [effect.message as MessageOfKind<K>] : [],
     );
   }
 
-  get terms(): readonly number[] {
+  get entryTerms(): readonly number[] {
     return Array.from(
       { length: this.raft.log.lastIndex },
       (_, i) => this.raft.log.termAt(logIndex(i + 1)) ?? -1,

@@ -9,13 +9,13 @@ import { logIndex, term } from "../../lib/units.ts";
 import { acknowledge, entry, Replica } from "./one-replica.test-support.ts";
 import { raftTimes } from "./raft-times.ts";
 
-const stepDown: readonly (readonly [string, (replica: Replica) => void])[] = [
+const roleSetups: readonly (readonly [string, (replica: Replica) => void])[] = [
   ["follower", () => {}],
   ["candidate", (replica) => replica.becomeCandidate()],
   ["leader", (replica) => replica.becomeLeader()],
 ];
 
-for (const [role, become] of stepDown) {
+for (const [role, become] of roleSetups) {
   test(`§5.1: a ${role} that receives a message with a higher term adopts that term and is then a follower`, () => {
     const replica = new Replica({ term: 1 });
     become(replica);
@@ -29,9 +29,9 @@ for (const [role, become] of stepDown) {
 test("§5.1: if a server receives a request with a stale term, it rejects it", () => {
   const replica = new Replica({ term: 5 });
   replica.receive("append", 2, 4, { entries: [entry(1, 4)] });
-  const [rejected] = replica.takeSent("rejected");
+  const [rejected] = replica.takeSentMessages("rejected");
   assert.equal(rejected?.term, 5);
-  assert.deepEqual(replica.terms, []);
+  assert.deepEqual(replica.entryTerms, []);
 });
 
 test("§5.2: servers start up as followers", () => {
@@ -57,7 +57,7 @@ test("§5.2: a follower that hears nothing over the election timeout begins an e
 test("§5.2: to begin an election a follower increments its term, votes for itself, and asks each of the others", () => {
   const replica = new Replica({ term: 1 });
   replica.becomeCandidate();
-  const requests = replica.takeSent("vote-request").filter((request) => !request.pre);
+  const requests = replica.takeSentMessages("vote-request").filter((request) => !request.pre);
   assert.equal(replica.raft.term, 2);
   assert.equal(replica.raft.votedFor, 1);
   assert.deepEqual(
@@ -87,7 +87,7 @@ test("§5.2: each server votes for at most one candidate in a given term, first 
   replica.receive("vote-request", 2, 1);
   replica.receive("vote-request", 3, 1);
   replica.receive("vote-request", 2, 1);
-  const replies = replica.takeSent("vote-reply").map((reply) => [reply.to, reply.ballot]);
+  const replies = replica.takeSentMessages("vote-reply").map((reply) => [reply.to, reply.ballot]);
   assert.deepEqual(replies, [
     [2, "granted"],
     [3, "refused"],
@@ -98,7 +98,7 @@ test("§5.2: each server votes for at most one candidate in a given term, first 
 test("§5.2: a server keeps its vote for the term after a restart, and after it steps down as candidate", () => {
   const restarted = new Replica({ term: 4, votedFor: 3 });
   restarted.receive("vote-request", 2, 4);
-  assert.equal(restarted.takeSent("vote-reply")[0]?.ballot, "refused");
+  assert.equal(restarted.takeSentMessages("vote-reply")[0]?.ballot, "refused");
 
   const candidate = new Replica({ term: 4 });
   candidate.becomeCandidate();
@@ -113,18 +113,18 @@ test("figure 2: a server writes its term and vote to stable storage before it an
   const replica = new Replica();
   replica.fastDisk = false;
   replica.receive("vote-request", 2, 1);
-  assert.deepEqual(replica.takeSent("vote-reply"), []);
-  replica.persist();
-  assert.equal(replica.takeSent("vote-reply")[0]?.ballot, "granted");
+  assert.deepEqual(replica.takeSentMessages("vote-reply"), []);
+  replica.completeWrites();
+  assert.equal(replica.takeSentMessages("vote-reply")[0]?.ballot, "granted");
 });
 
 test("figure 2: a candidate asks for votes only when its own vote is on stable storage", () => {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.becomeCandidate();
-  assert.ok(replica.takeSent("vote-request").every((request) => request.pre));
-  replica.persist();
-  assert.equal(replica.takeSent("vote-request").length, 2);
+  assert.ok(replica.takeSentMessages("vote-request").every((request) => request.pre));
+  replica.completeWrites();
+  assert.equal(replica.takeSentMessages("vote-request").length, 2);
 });
 
 test("§5.2: a candidate becomes a follower when it hears from a leader of the same or a higher term", () => {
@@ -157,7 +157,7 @@ test("§5.2: a leader sends periodic heartbeats to all followers", () => {
   replica.takeEffects();
   replica.tick(raftTimes.heartbeatMs);
   assert.deepEqual(
-    replica.takeSent("append").map((append) => append.to),
+    replica.takeSentMessages("append").map((append) => append.to),
     [2, 3],
   );
 });
@@ -170,7 +170,7 @@ test("§5.3: the leader sends a new entry to the others while its own disk is st
   replica.takeEffects();
   replica.fastDisk = false;
   replica.propose();
-  const appends = replica.takeSent("append");
+  const appends = replica.takeSentMessages("append");
   assert.deepEqual(
     appends.map(({ to, entries }) => [to, entries[0]?.index]),
     [
@@ -189,7 +189,7 @@ test("§5.3: an entry is committed once it is on a majority, and the leader coun
   replica.receive("accepted", 2, 1, reply);
   replica.receive("accepted", 3, 1, reply);
   assert.equal(replica.raft.commit, 1);
-  replica.persist();
+  replica.completeWrites();
   assert.equal(replica.raft.commit, 2);
 });
 
@@ -199,7 +199,7 @@ test("§5.3: the leader includes its commit index in later AppendEntries message
   acknowledge(replica, 2);
   replica.takeEffects();
   replica.tick(raftTimes.heartbeatMs);
-  assert.ok(replica.takeSent("append").every((append) => append.commit === 1));
+  assert.ok(replica.takeSentMessages("append").every((append) => append.commit === 1));
 });
 
 test("§5.3: a follower delivers a committed entry only after its own disk has it", () => {
@@ -208,7 +208,7 @@ test("§5.3: a follower delivers a committed entry only after its own disk has i
   replica.receive("append", 2, 1, { entries: [entry(1, 1)], commit: logIndex(1) });
   assert.equal(replica.raft.commit, 1);
   assert.ok(replica.takeEffects().every((effect) => effect.kind !== "deliver"));
-  replica.persist();
+  replica.completeWrites();
   assert.ok(replica.takeEffects().some((effect) => effect.kind === "deliver" && effect.through === 1));
 });
 
@@ -216,12 +216,12 @@ test("§5.3: a follower that lacks the entry before the new ones rejects them", 
   const replica = new Replica({ log: [1, 1] });
   replica.receive("append", 2, 3, { prevIndex: logIndex(2), prevTerm: term(2), entries: [entry(3, 3)] });
   replica.receive("append", 2, 3, { prevIndex: logIndex(3), prevTerm: term(1), entries: [entry(4, 3)] });
-  assert.equal(replica.takeSent("rejected").length, 2);
-  assert.deepEqual(replica.terms, [1, 1]);
+  assert.equal(replica.takeSentMessages("rejected").length, 2);
+  assert.deepEqual(replica.entryTerms, [1, 1]);
 });
 
 /** Figure 7: the leader of term 8 has entries of the terms 1 1 1 4 4 5 5 6 6 6. */
-const figure7: readonly (readonly [string, readonly number[]])[] = [
+const figure7FollowerLogs: readonly (readonly [string, readonly number[]])[] = [
   ["a", [1, 1, 1, 4, 4, 5, 5, 6, 6]],
   ["b", [1, 1, 1, 4]],
   ["c", [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6]],
@@ -229,14 +229,16 @@ const figure7: readonly (readonly [string, readonly number[]])[] = [
   ["e", [1, 1, 1, 4, 4, 4, 4]],
   ["f", [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
 ];
-for (const [name, log] of figure7) {
+for (const [name, log] of figure7FollowerLogs) {
   test(`§5.3, figure 7 ${name}: the leader finds where the logs agree and repairs the follower's log`, () => {
     const leader = new Replica({ log: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6], term: 7 });
     const follower = new Replica({ log, term: 7 });
     leader.becomeLeader();
     for (let turn = 0; leader.raft.commit < leader.raft.log.lastIndex; turn++) {
       assert.ok(turn < 10, "no more than a probe a term");
-      for (const { term: ofTerm, from, to, incarnation, kind, ...fields } of leader.takeSent("append")) {
+      for (const { term: ofTerm, from, to, incarnation, kind, ...fields } of leader.takeSentMessages(
+        "append",
+      )) {
         if (to === 2) follower.receive(kind, 2, ofTerm, fields);
       }
       for (const effect of follower.takeEffects()) {
@@ -246,22 +248,22 @@ for (const [name, log] of figure7) {
         if (message.kind === "rejected") leader.receive("rejected", 2, message.term, message);
       }
     }
-    assert.deepEqual(follower.terms, [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8]);
+    assert.deepEqual(follower.entryTerms, [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8]);
   });
 }
 
 test("figure 2: an existing entry that conflicts with a new one is deleted with all that follow it", () => {
   const replica = new Replica({ log: [1, 1, 1, 1] });
   replica.receive("append", 2, 2, { prevIndex: logIndex(1), prevTerm: term(1), entries: [entry(2, 2)] });
-  assert.deepEqual(replica.terms, [1, 2]);
+  assert.deepEqual(replica.entryTerms, [1, 2]);
 });
 
 test("figure 2: a delayed request does not delete entries that the log already has", () => {
   const replica = new Replica();
   replica.receive("append", 2, 1, { entries: [entry(1, 1), entry(2, 1), entry(3, 1)] });
   replica.receive("append", 2, 1, { entries: [entry(1, 1)] });
-  assert.deepEqual(replica.terms, [1, 1, 1]);
-  const matches = replica.takeSent("accepted").map((accepted) => accepted.match);
+  assert.deepEqual(replica.entryTerms, [1, 1, 1]);
+  const matches = replica.takeSentMessages("accepted").map((accepted) => accepted.match);
   assert.deepEqual(matches, [3, 1], "an acknowledgement says no more than what was in the request");
 });
 
@@ -271,7 +273,7 @@ test("figure 2: a follower's commit index never passes the last entry that the a
   assert.equal(replica.raft.commit, 1);
 });
 
-const upToDate: readonly (readonly [readonly number[], number, number, boolean])[] = [
+const upToDateCases: readonly (readonly [readonly number[], number, number, boolean])[] = [
   [[1, 1], 2, 1, true],
   [[1, 1], 3, 1, true],
   [[1, 1], 1, 1, false],
@@ -279,14 +281,14 @@ const upToDate: readonly (readonly [readonly number[], number, number, boolean])
   [[1, 2], 5, 1, false],
   [[], 0, 0, true],
 ];
-for (const [log, lastIndex, lastTerm, granted] of upToDate) {
+for (const [log, lastIndex, lastTerm, granted] of upToDateCases) {
   for (const pre of [false, true]) {
     const what = `${pre ? "pre-vote" : "vote"} for a log that ends with ${lastIndex} of term ${lastTerm}`;
     test(`§5.4.1: a voter whose entries have the terms [${log}] ${granted ? "gives" : "denies"} its ${what}`, () => {
       const replica = new Replica({ log });
       const last = { lastIndex: logIndex(lastIndex), lastTerm: term(lastTerm) };
       replica.receive("vote-request", 2, 9, { ...last, pre });
-      assert.equal(replica.takeSent("vote-reply")[0]?.ballot, granted ? "granted" : "refused");
+      assert.equal(replica.takeSentMessages("vote-reply")[0]?.ballot, granted ? "granted" : "refused");
     });
   }
 }

@@ -13,9 +13,9 @@ test("a follower with a hung disk queues only one acknowledgement, however many 
   }
   assert.equal(replica.raft.heldMessages.length, 1);
   replica.takeEffects();
-  replica.persist();
+  replica.completeWrites();
   assert.deepEqual(
-    replica.takeSent("accepted").map(({ match, round }) => [match, round]),
+    replica.takeSentMessages("accepted").map(({ match, round }) => [match, round]),
     [[1, 99]],
   );
 });
@@ -28,7 +28,7 @@ test("a follower with a hung disk does not pile up replies to repeated appends f
   }
   assert.ok(replica.raft.heldMessages.length <= 2, `${replica.raft.heldMessages.length} messages`);
   replica.takeEffects();
-  replica.persist();
+  replica.completeWrites();
   assert.deepEqual(
     replica.takeEffects().flatMap((effect) => (effect.kind === "send" ? [effect.message.kind] : [])),
     ["received", "accepted"],

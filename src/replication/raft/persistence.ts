@@ -41,13 +41,13 @@ function holdMessage(raft: Raft, message: Message, ticket: number): void {
   // that wait for the same write.
   const { heldMessages } = raft;
   const before = heldMessages.findLastIndex(
-    (one) => one.ticket === ticket && isRepeated(one.message, message),
+    (one) => one.ticket === ticket && isRepeatedReply(one.message, message),
   );
   if (before === -1) heldMessages.push({ ticket, message });
   else heldMessages[before] = { ticket, message: mergeAccepted(heldMessages[before]?.message, message) };
 }
 
-function isRepeated(a: Message, b: Message): boolean {
+function isRepeatedReply(a: Message, b: Message): boolean {
   return a.kind === b.kind && a.term === b.term && (b.kind === "received" || b.kind === "accepted");
 }
 

@@ -12,7 +12,7 @@ import { logLimits } from "./log-limits.ts";
 import type { DiskSpace, Readiness } from "./message.ts";
 import { raftTimes } from "./raft-times.ts";
 
-interface InFlight {
+interface InFlightAppend {
   readonly last: LogIndex;
   readonly bytes: number;
 }
@@ -39,7 +39,7 @@ export interface Progress {
   probeSent: boolean;
   /** In `fetch` mode: the start index of the latest disk read for this follower. Results of older reads are ignored. */
   fetchFrom: LogIndex;
-  inFlight: InFlight[];
+  inFlight: InFlightAppend[];
   inFlightBytes: number;
   /** The number of the newest heartbeat round that the follower has answered. */
   round: number;
@@ -100,17 +100,17 @@ export function countsTowardMajority({ voter, readiness, knowsMembers }: Progres
 }
 
 /** A follower that has been silent for this long is considered disconnected. */
-const silentMs = 4 * raftTimes.heartbeatMs;
+const unresponsiveAfterMs = 4 * raftTimes.heartbeatMs;
 
 export function isResponsive({ lastContactAt }: Progress, now: number): boolean {
-  return now - lastContactAt < silentMs;
+  return now - lastContactAt < unresponsiveAfterMs;
 }
 
 /**
  * Updates the follower's average response time when it has answered the heartbeat `round`. Call this before
  * `lastContactAt` is updated.
  */
-export function recordAnswer(progress: Progress, round: number, now: number): void {
+export function recordResponseTime(progress: Progress, round: number, now: number): void {
   const { timedRound, answerMs } = progress;
   if (timedRound === undefined || round < timedRound.round) return;
   progress.timedRound = undefined;

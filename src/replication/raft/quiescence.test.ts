@@ -3,23 +3,23 @@ import { test } from "node:test";
 import { logIndex } from "../../lib/units.ts";
 import { acknowledge, entry, Replica } from "./one-replica.test-support.ts";
 
-function run(replica: Replica, ms: number): void {
+function advanceTime(replica: Replica, ms: number): void {
   for (let left = ms; left > 0; left -= 10) replica.tick(10);
 }
 
 /** Creates a leader whose followers have all its entries, after the leases of former leaders have expired. */
-function leader(): Replica {
+function idleLeader(): Replica {
   const replica = new Replica({ leaseMs: 250 });
   replica.becomeLeader();
   for (let i = 0; i < 6; i++) {
-    run(replica, 50);
+    advanceTime(replica, 50);
     for (const from of [2, 3]) acknowledge(replica, from);
   }
   replica.takeEffects();
   return replica;
 }
 
-function follower(commit = 1): Replica {
+function quiescedFollower(commit = 1): Replica {
   const replica = new Replica();
   replica.receive("append", 2, 1, { entries: [entry(1, 1)] });
   replica.receive("quiesce", 2, 1, { commit: logIndex(commit) });
@@ -28,57 +28,57 @@ function follower(commit = 1): Replica {
 }
 
 test("an idle leader suspends heartbeats once all followers have caught up, and steps down if they do not answer its next entry", () => {
-  const replica = leader();
+  const replica = idleLeader();
   replica.propose();
   acknowledge(replica, 2);
   replica.input({ kind: "quiesce" });
-  assert.equal(replica.takeSent("quiesce").length, 0);
+  assert.equal(replica.takeSentMessages("quiesce").length, 0);
   acknowledge(replica, 3);
-  assert.equal(replica.takeSent("quiesce").length, 2);
-  run(replica, 1_000);
+  assert.equal(replica.takeSentMessages("quiesce").length, 2);
+  advanceTime(replica, 1_000);
   assert.deepEqual(replica.takeEffects(), []);
   replica.propose();
-  run(replica, 310);
+  advanceTime(replica, 310);
   assert.equal(replica.raft.role, "follower");
 });
 
 test("a leader keeps sending heartbeats while a lease is live, and grants no lease after it has suspended them", () => {
-  const replica = leader();
+  const replica = idleLeader();
   replica.input({ kind: "lease", holder: 1, fresh: true });
   replica.input({ kind: "quiesce" });
-  assert.equal(replica.takeSent("quiesce").length, 0);
+  assert.equal(replica.takeSentMessages("quiesce").length, 0);
   replica.input({ kind: "lease-ended", holder: 1 });
-  assert.equal(replica.takeSent("quiesce").length, 2);
-  run(replica, 500);
+  assert.equal(replica.takeSentMessages("quiesce").length, 2);
+  advanceTime(replica, 500);
   replica.input({ kind: "lease", holder: 2, fresh: true });
   assert.deepEqual(replica.takeEffects(), [{ kind: "lease-refused", holder: 2 }]);
 });
 
 test("a pre-vote request makes an idle group resume its heartbeats, and gets no vote", () => {
-  const [leading, following] = [leader(), follower()];
+  const [leading, following] = [idleLeader(), quiescedFollower()];
   leading.input({ kind: "quiesce" });
   leading.takeEffects();
   const sent = [leading, following].map((replica) => {
-    run(replica, 800);
+    advanceTime(replica, 800);
     replica.receive("vote-request", 3, 9, { pre: true });
-    run(replica, 10);
+    advanceTime(replica, 10);
     return replica.takeEffects().map((effect) => effect.kind === "send" && effect.message.kind);
   });
   assert.deepEqual(sent, [["append", "append"], ["wake"]]);
 });
 
 test("while heartbeats are suspended, a follower's election timeout starts only at its first wake-up, or when the suspension expires", () => {
-  const [woken, alone] = [follower(), follower()];
+  const [woken, alone] = [quiescedFollower(), quiescedFollower()];
   for (let i = 0; i < 10; i++) {
     woken.input({ kind: "wake" });
-    run(woken, 50);
+    advanceTime(woken, 50);
   }
-  run(alone, 1_400);
+  advanceTime(alone, 1_400);
   assert.deepEqual([woken.raft.role, alone.raft.role], ["pre-candidate", "follower"]);
-  run(alone, 200);
+  advanceTime(alone, 200);
   assert.equal(alone.raft.role, "pre-candidate");
 });
 
 test("a follower adopts the commit index of a quiesce message only if its log matches", () => {
-  assert.deepEqual([follower(1).raft.commit, follower(2).raft.commit], [1, 0]);
+  assert.deepEqual([quiescedFollower(1).raft.commit, quiescedFollower(2).raft.commit], [1, 0]);
 });

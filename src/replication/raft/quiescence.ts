@@ -39,12 +39,12 @@ export function quiesceIfIdle(raft: Raft): void {
   const { leaderState } = raft;
   if (!leaderState?.mayQuiesce || !isIdle(raft, leaderState)) return;
   leaderState.mayQuiesce = false;
-  setSilence(leaderState, raft.now + raftTimes.quiesceMs);
+  suspendHeartbeatsUntil(leaderState, raft.now + raftTimes.quiesceMs);
   for (const to of leaderState.progress.keys())
     send(raft, { ...envelope(raft, to), kind: "quiesce", commit: raft.commit });
 }
 
-function setSilence(leaderState: LeaderState, until: number): void {
+function suspendHeartbeatsUntil(leaderState: LeaderState, until: number): void {
   leaderState.quiescedUntil = until;
   leaderState.nextHeartbeatAt = until;
   for (const progress of leaderState.progress.values()) progress.lastContactAt = until;
@@ -67,10 +67,10 @@ export function handleQuiesce(raft: Raft, { from, term, commit }: Quiesce): void
  * Ends a suspension of heartbeats, so that timeouts count from now. It has no effect on a replica that is not quiesced,
  * so repeated calls cannot postpone an election.
  */
-export function wake(raft: Raft): void {
+export function endQuiescence(raft: Raft): void {
   const { now, leaderState, leader, leaderContactAt = now } = raft;
   if (leaderState !== undefined) {
-    if (now < leaderState.quiescedUntil) setSilence(leaderState, now);
+    if (now < leaderState.quiescedUntil) suspendHeartbeatsUntil(leaderState, now);
   } else if (now < leaderContactAt && leader !== undefined) {
     raft.leaderContactAt = now;
     raft.electionAt -= leaderContactAt - now;

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { replicaId } from "../../lib/units.ts";
 import { bootstrapMembership, type Membership } from "./membership.ts";
 import type { Ballot } from "./message.ts";
-import { largestOfMajority, type Tally, tally } from "./quorum.ts";
+import { type ElectionResult, largestOfMajority, tallyElection } from "./quorum.ts";
 
 test("largestOfMajority returns the largest value that a majority of the voters has reached", () => {
   fc.assert(
@@ -23,31 +23,31 @@ const doubtful = "doubtful";
 const abstained = "abstained";
 
 /** Counts an election in which replica 1 has cast the first of `ballots`, replica 2 the second, and so on. */
-function tallied(ballots: readonly Ballot[], members: Membership): Tally {
-  return tally(new Map(ballots.map((ballot, i) => [replicaId(i + 1), ballot])), members);
+function tallyBallots(ballots: readonly Ballot[], members: Membership): ElectionResult {
+  return tallyElection(new Map(ballots.map((ballot, i) => [replicaId(i + 1), ballot])), members);
 }
 
-function group(voters: number, learners = 0): Membership {
+function makeMembership(voters: number, learners = 0): Membership {
   const members = bootstrapMembership(Array.from({ length: voters + learners }, (_, i) => replicaId(i + 1)));
   return members.map((member, i) => (i < voters ? member : { ...member, role: "learner" }));
 }
 
 test("votes of learners do not count in an election", () => {
-  assert.equal(tallied([yes, no, no, yes, yes], group(3, 2)), "lost");
-  assert.equal(tallied([yes], group(1, 2)), "won");
+  assert.equal(tallyBallots([yes, no, no, yes, yes], makeMembership(3, 2)), "lost");
+  assert.equal(tallyBallots([yes], makeMembership(1, 2)), "won");
 });
 
 test("an election that needs every voter, because one voter's log was torn, does not also wait for learners", () => {
-  assert.equal(tallied([doubtful, no], group(1, 1)), "won");
-  assert.equal(tallied([doubtful, yes, no], group(2, 1)), "won");
+  assert.equal(tallyBallots([doubtful, no], makeMembership(1, 1)), "won");
+  assert.equal(tallyBallots([doubtful, yes, no], makeMembership(2, 1)), "won");
 });
 
 test("votes of replicas that are not members do not count in an election", () => {
   const ballots = [1, 8, 9].map((id) => [replicaId(id), yes] as const);
-  assert.equal(tally(new Map(ballots), group(3)), "open");
+  assert.equal(tallyElection(new Map(ballots), makeMembership(3)), "open");
 });
 
-const elections = [
+const electionCases = [
   [[yes], 1, "won"],
   [[doubtful], 1, "won"],
   [[yes], 3, "open"],
@@ -70,10 +70,10 @@ const elections = [
   [[yes, yes, doubtful, abstained], 5, "open"],
   [[doubtful, doubtful, doubtful, abstained, abstained], 5, "won"],
   [[doubtful, doubtful, abstained, abstained, abstained], 5, "open"],
-] as const satisfies readonly (readonly [readonly Ballot[], number, Tally])[];
+] as const satisfies readonly (readonly [readonly Ballot[], number, ElectionResult])[];
 
-for (const [ballots, members, result] of elections) {
+for (const [ballots, members, result] of electionCases) {
   test(`counting the ballots [${ballots.join(", ")}] in a group of ${members} voters gives the election result: ${result}`, () => {
-    assert.equal(tallied(ballots, group(members)), result);
+    assert.equal(tallyBallots(ballots, makeMembership(members)), result);
   });
 }

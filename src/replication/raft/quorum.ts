@@ -24,7 +24,7 @@ export function mayHaveLostEntries(ballots: ReadonlyMap<ReplicaId, Ballot>, memb
   );
 }
 
-export type Tally = "won" | "lost" | "open";
+export type ElectionResult = "won" | "lost" | "open";
 
 /**
  * Returns the result of an election so far. Only ballots of voters count.
@@ -35,7 +35,7 @@ export type Tally = "won" | "lost" | "open";
  * minority of the disks fail: those of the abstaining voters, and all others that held it. (The write-ahead log ensures
  * that membership entries cannot be lost with a torn end.)
  */
-export function tally(ballots: ReadonlyMap<ReplicaId, Ballot>, members: Membership): Tally {
+export function tallyElection(ballots: ReadonlyMap<ReplicaId, Ballot>, members: Membership): ElectionResult {
   const count = { granted: 0, doubtful: 0, refused: 0, abstained: 0 };
   let voters = 0;
   for (const { id, role } of members) {

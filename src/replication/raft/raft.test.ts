@@ -5,7 +5,7 @@ import { LogView, zeroBase } from "./log-view.ts";
 import { bootstrapMembership } from "./membership.ts";
 import { createRaft, type Raft } from "./raft.ts";
 
-function restarted(doubtful: boolean, commit: number): Raft {
+function createRestartedRaft(doubtful: boolean, commit: number): Raft {
   const members = [replicaId(1), replicaId(2), replicaId(3)];
   const memberships = [{ from: logIndex(0), members: bootstrapMembership(members) }];
   const entry = { index: logIndex(1), term: term(1), kind: "command", payload: new Uint8Array(1) } as const;
@@ -31,14 +31,14 @@ function restarted(doubtful: boolean, commit: number): Raft {
 }
 
 test("after a restart, the commit index starts at the last entry that the store has applied", () => {
-  assert.equal(restarted(false, 1).commit, 1);
+  assert.equal(createRestartedRaft(false, 1).commit, 1);
 });
 
 test("after a restart with a torn log, the commit index starts at 0 even if the store has applied entries", () => {
-  assert.equal(restarted(true, 1).commit, 0);
-  assert.equal(restarted(true, 5).commit, 0);
+  assert.equal(createRestartedRaft(true, 1).commit, 0);
+  assert.equal(createRestartedRaft(true, 5).commit, 0);
 });
 
 test("createRaft fails an assertion if the store has applied entries beyond the end of an undamaged log", () => {
-  assert.throws(() => restarted(false, 5), /the store is not ahead of the log/);
+  assert.throws(() => createRestartedRaft(false, 5), /the store is not ahead of the log/);
 });

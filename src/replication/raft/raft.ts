@@ -234,7 +234,7 @@ export interface InitialState {
   readonly stateMachineReady: boolean;
 }
 
-const firstElectionStepMs = 50;
+const firstElectionStaggerMs = 50;
 
 export function createRaft(config: RaftConfig, restored: InitialState, now: number): Raft {
   assert(config.incarnation > 0, "incarnations begin at 1; 0 means none");
@@ -244,7 +244,7 @@ export function createRaft(config: RaftConfig, restored: InitialState, now: numb
   const applied = restored.doubtful ? 0 : restored.commit;
   const commit = logIndex(Math.max(applied, restored.log.base.index));
   assert(commit <= restored.log.lastIndex, "the store is not ahead of the log");
-  const rank = votersAbove(restored.log.members, config.id, undefined);
+  const rank = countVotersWithHigherId(restored.log.members, config.id, undefined);
   return {
     config,
     now,
@@ -262,9 +262,9 @@ export function createRaft(config: RaftConfig, restored: InitialState, now: numb
     confirmed: { term: restored.hardState.term, round: 0 },
     // When a group starts, replicas campaign in turn, highest id first. So the preferred leader wins, and
     // votes are not split.
-    electionAt: now + firstElectionStepMs * rank,
+    electionAt: now + firstElectionStaggerMs * rank,
     yieldsUntil:
-      config.isCommonStart && rank > 0 ? now + raftTimes.commonStartMs + firstElectionStepMs * rank : now,
+      config.isCommonStart && rank > 0 ? now + raftTimes.commonStartMs + firstElectionStaggerMs * rank : now,
     ballots: new Map(),
     electionAttempts: 0,
     leasesDrained: false,
@@ -288,13 +288,13 @@ export function createRaft(config: RaftConfig, restored: InitialState, now: numb
 }
 
 /** The ids of all other members. If the log contains no membership, the ids of all other known replicas. */
-export function peers({ config, log }: Raft): readonly ReplicaId[] {
+export function peerIds({ config, log }: Raft): readonly ReplicaId[] {
   const ids = log.members?.map(({ id }) => id) ?? config.knownReplicas;
   return ids.filter((id) => id !== config.id);
 }
 
 /** The number of voters with a higher id, not counting the replica `without`: 0 for the highest, 1 for the next, and so on. */
-export function votersAbove(
+export function countVotersWithHigherId(
   members: Membership | undefined,
   id: ReplicaId,
   without: ReplicaId | undefined,
@@ -324,7 +324,7 @@ export function mayAppend({ leaderState }: Raft): boolean {
  * The time since which the leader has not heard from a majority, not counting a period in which it had suspended its
  * heartbeats.
  */
-export const silentSince = ({ confirmedAt, quiescedUntil }: LeaderState): number =>
+export const majoritySilentSince = ({ confirmedAt, quiescedUntil }: LeaderState): number =>
   Math.max(confirmedAt, quiescedUntil);
 
 /** Whether this replica could serve clients as leader: its state machine is complete, and its disk has free space. */

@@ -7,7 +7,7 @@ import { assert } from "../../lib/assert.ts";
 import { broadcastRound } from "./append-sender.ts";
 import { type LeaderState, type Raft, reachedByMajority } from "./raft.ts";
 
-export function read(raft: Raft, id: number): void {
+export function requestReadIndex(raft: Raft, id: number): void {
   if (raft.leaderState === undefined) {
     raft.effects.push({ kind: "read-refused", ids: [id] });
     return;
@@ -39,7 +39,7 @@ export function confirmRounds(raft: Raft): void {
   assert(leaderState !== undefined, "only a leader confirms rounds");
   const confirmed = reachedByMajority(leaderState.round, leaderState, ({ round }) => round);
   if (confirmed <= leaderState.confirmedRound) return;
-  noteConfirmed(leaderState, confirmed);
+  recordConfirmedRound(leaderState, confirmed);
   const reads = leaderState.readsInRound;
   if (reads === undefined || reads.round > confirmed) return;
   leaderState.readsInRound = undefined;
@@ -47,7 +47,7 @@ export function confirmRounds(raft: Raft): void {
   startReads(raft);
 }
 
-function noteConfirmed(leaderState: LeaderState, round: number): void {
+function recordConfirmedRound(leaderState: LeaderState, round: number): void {
   leaderState.confirmedRound = round;
   let passed = 0;
   for (const sent of leaderState.roundsSent) {

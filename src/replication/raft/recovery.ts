@@ -31,20 +31,20 @@ import type { RecoverGrant, RecoverRequest } from "./message.ts";
 import { isHardStateDurable } from "./persistence.ts";
 import { countsTowardMajority } from "./progress.ts";
 import { majority } from "./quorum.ts";
-import { envelope, type LeaderState, peers, type Raft, type Recovery, send } from "./raft.ts";
+import { envelope, type LeaderState, peerIds, type Raft, type Recovery, send } from "./raft.ts";
 
-const requestEveryMs = 100;
+const barrierRequestIntervalMs = 100;
 
 /**
  * Asks for a recovery barrier: the index up to which this replica must copy the log. Called at every tick of a
  * recovering replica, which repeats the request until it is granted in the current term. The leader is unknown, so all
  * peers are asked; only the leader answers.
  */
-export function requestBarrier(raft: Raft, recovery: Recovery): void {
+export function requestRecoveryBarrier(raft: Raft, recovery: Recovery): void {
   const { barrier, nextRequestAt } = recovery;
   if (barrier?.term === raft.term || raft.now < nextRequestAt) return;
-  recovery.nextRequestAt = raft.now + requestEveryMs;
-  for (const to of peers(raft)) send(raft, { ...envelope(raft, to), kind: "recover-request" });
+  recovery.nextRequestAt = raft.now + barrierRequestIntervalMs;
+  for (const to of peerIds(raft)) send(raft, { ...envelope(raft, to), kind: "recover-request" });
 }
 
 export function handleRecoverRequest(raft: Raft, message: RecoverRequest): void {
@@ -57,21 +57,21 @@ export function handleRecoverRequest(raft: Raft, message: RecoverRequest): void 
     const { round } = raft.leaderState;
     progress.barrier = { incarnation: message.incarnation, round, index: raft.log.lastIndex };
   }
-  grantBarrier(raft, raft.leaderState, message.from);
+  grantRecoveryBarrier(raft, raft.leaderState, message.from);
 }
 
 /**
  * Grants the pending requests of recovering followers whose heartbeat round all other voters have now answered. Called
  * when a follower answers a new round.
  */
-export function grantBarriers(raft: Raft, leaderState: LeaderState): void {
+export function grantRecoveryBarriers(raft: Raft, leaderState: LeaderState): void {
   for (const [peer, progress] of leaderState.progress) {
     if (progress.barrier !== undefined && progress.readiness === "recovering")
-      grantBarrier(raft, leaderState, peer);
+      grantRecoveryBarrier(raft, leaderState, peer);
   }
 }
 
-function grantBarrier(raft: Raft, leaderState: LeaderState, to: ReplicaId): void {
+function grantRecoveryBarrier(raft: Raft, leaderState: LeaderState, to: ReplicaId): void {
   const { barrier } = progressOf(raft, to);
   // Wait until the newest membership entry is committed. A replica that this log does not list as a voter need not
   // confirm the barrier. But it might be a voter by its own log, and could be elected, until a majority holds a

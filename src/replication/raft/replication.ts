@@ -7,17 +7,17 @@ import { isDiskSuspect } from "./disk-health.ts";
 import { repeatMembership } from "./membership-changes.ts";
 import type { Accepted, Append, Readiness, Received, Rejected } from "./message.ts";
 import { isHardStateDurable, sendAfterEntries, sendAfterHardState, truncateLog } from "./persistence.ts";
-import { pipelineFrom, probeFrom, recordAnswer, recordMatch } from "./progress.ts";
+import { pipelineFrom, probeFrom, recordMatch, recordResponseTime } from "./progress.ts";
 import { envelope, type Raft, send } from "./raft.ts";
 import { confirmRounds } from "./read-index.ts";
-import { grantBarriers } from "./recovery.ts";
+import { grantRecoveryBarriers } from "./recovery.ts";
 
 function readinessOf(raft: Raft): Readiness {
   if (raft.recovery !== undefined) return "recovering";
   return raft.stateMachineReady && !isDiskSuspect(raft) ? "ready" : "not-ready";
 }
 
-function replyTo(raft: Raft, leader: ReplicaId, round: number) {
+function commonReplyFields(raft: Raft, leader: ReplicaId, round: number) {
   return {
     ...envelope(raft, leader),
     round,
@@ -33,14 +33,14 @@ function replyTo(raft: Raft, leader: ReplicaId, round: number) {
  */
 export function rejectStaleLeader(raft: Raft, { from, prevIndex, prevTerm }: Append): void {
   if (!isHardStateDurable(raft)) return;
-  const reply = replyTo(raft, from, 0);
+  const reply = commonReplyFields(raft, from, 0);
   send(raft, { ...reply, kind: "rejected", prevIndex, hintIndex: logIndex(0), hintTerm: prevTerm });
 }
 
 /** Handle an append from the leader of the current term. */
 export function handleAppend(raft: Raft, message: Append): void {
   const { log } = raft;
-  const reply = replyTo(raft, message.from, message.round);
+  const reply = commonReplyFields(raft, message.from, message.round);
   if (!log.matches(message.prevIndex, message.prevTerm)) {
     assert(message.prevIndex > raft.commit, "a leader has everything that is committed");
     const hintIndex = log.lastIndexWithTermAtMost(message.prevIndex, message.prevTerm);
@@ -143,7 +143,7 @@ export function handleRejected(raft: Raft, message: Rejected): void {
 /** Records the follower's status from any reply of this term. Even a rejection confirms the heartbeat round. */
 function recordReply(raft: Raft, message: Received | Accepted | Rejected): void {
   const progress = progressOf(raft, message.from);
-  recordAnswer(progress, message.round, raft.now);
+  recordResponseTime(progress, message.round, raft.now);
   progress.lastContactAt = raft.now;
   progress.readiness = message.readiness;
   progress.knowsMembers = message.knowsMembers;
@@ -151,7 +151,7 @@ function recordReply(raft: Raft, message: Received | Accepted | Rejected): void 
   if (message.round <= progress.round) return;
   progress.round = message.round;
   confirmRounds(raft);
-  if (raft.leaderState !== undefined) grantBarriers(raft, raft.leaderState);
+  if (raft.leaderState !== undefined) grantRecoveryBarriers(raft, raft.leaderState);
 }
 
 /**

@@ -8,27 +8,27 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { replicaId } from "../../lib/units.ts";
-import { Group, type Link } from "./scenarios/group.test-support.ts";
+import { type MessageFilter, ScenarioGroup } from "./scenarios/group.test-support.ts";
 
-const folder = join(import.meta.dirname, "scenarios");
-const update = process.env.UPDATE_SCENARIOS === "1";
+const scenariosFolder = join(import.meta.dirname, "scenarios");
+const shouldUpdateScenarios = process.env.UPDATE_SCENARIOS === "1";
 
 /** Parses a message filter: `1->2`, `1->*` or `*->2`, optionally followed by a message kind. */
-function linkOf(words: readonly string[]): Link {
+function parseLinkFilter(words: readonly string[]): MessageFilter {
   const [from = "*", to = "*"] = (words.find((word) => word.includes("->")) ?? "*->*").split("->");
   const number = (word: string) => (word === "*" ? undefined : Number(word));
   return { from: number(from), to: number(to), kind: words.find((word) => !word.includes("->")) };
 }
 
-function option(words: readonly string[], name: string, otherwise: number): number {
+function numericOption(words: readonly string[], name: string, otherwise: number): number {
   const word = words.find((each) => each.startsWith(`${name}=`));
   return word === undefined ? otherwise : Number(word.slice(name.length + 1));
 }
 
-class Interpreter {
-  #group: Group | undefined;
+class ScenarioInterpreter {
+  #group: ScenarioGroup | undefined;
 
-  get group(): Group {
+  get group(): ScenarioGroup {
     if (this.#group === undefined) throw new Error("a scenario begins with `nodes`");
     return this.#group;
   }
@@ -39,11 +39,11 @@ class Interpreter {
     const [first = 0, second = 0] = numbers;
     switch (command) {
       case "nodes":
-        this.#group = new Group(
+        this.#group = new ScenarioGroup(
           first,
-          option(words, "spare", 0),
-          option(words, "tail", 1024 * 1024),
-          option(words, "lease", 0),
+          numericOption(words, "spare", 0),
+          numericOption(words, "tail", 1024 * 1024),
+          numericOption(words, "lease", 0),
         );
         return;
       case "campaign":
@@ -59,36 +59,36 @@ class Interpreter {
        */
       case "pass":
         for (let ms = 0; ms < first; ms += 50) {
-          this.group.deliverLate(option(words, "slow", 0));
+          this.group.deliverLate(numericOption(words, "slow", 0));
           this.group.tick(50, numbers.slice(1));
           this.group.stabilize(numbers.slice(1));
         }
         return;
       case "propose":
-        for (let i = 0; i < option(words, "times", 1); i++) {
-          this.group.propose(first, words[1] ?? "", option(words, "bytes", 0));
+        for (let i = 0; i < numericOption(words, "times", 1); i++) {
+          this.group.propose(first, words[1] ?? "", numericOption(words, "bytes", 0));
         }
         return;
       case "add":
-        return this.group.change(first, { kind: "add", id: replicaId(second), address: "" });
+        return this.group.changeMembership(first, { kind: "add", id: replicaId(second), address: "" });
       case "promote":
-        return this.group.change(first, { kind: "promote", id: replicaId(second) });
+        return this.group.changeMembership(first, { kind: "promote", id: replicaId(second) });
       case "remove":
-        return this.group.change(first, { kind: "remove", id: replicaId(second) });
+        return this.group.changeMembership(first, { kind: "remove", id: replicaId(second) });
       case "read":
         return this.group.read(first, second);
       case "gone":
-        return this.group.gone(first, second);
+        return this.group.reportPeerGone(first, second);
       case "deliver":
-        this.group.deliver(linkOf(words));
+        this.group.deliver(parseLinkFilter(words));
         return;
       case "repeat":
-        return this.group.repeat(linkOf(words));
+        return this.group.duplicateMessages(parseLinkFilter(words));
       case "drop":
-        return this.group.drop(linkOf(words));
+        return this.group.drop(parseLinkFilter(words));
       case "cut":
         for (const word of words) {
-          const { from = 0, to = 0 } = linkOf([word]);
+          const { from = 0, to = 0 } = parseLinkFilter([word]);
           this.group.cut(from, to);
         }
         return;
@@ -97,21 +97,21 @@ class Interpreter {
       case "persist":
         return this.group.persist(first, numbers[1] ?? 1);
       case "hang":
-        return this.group.hang(first, true);
+        return this.group.setDiskHangs(first, true);
       case "thaw":
-        return this.group.hang(first, false);
+        return this.group.setDiskHangs(first, false);
       case "crash":
         return this.group.crash(first);
       case "restart":
         return this.group.restart(first, {
-          lost: option(words, "lost", 0),
+          lost: numericOption(words, "lost", 0),
           wiped: words.includes("wiped"),
           stateless: words.includes("stateless"),
         });
       case "lease":
-        return this.group.lease(first, second, words.includes("fresh"));
+        return this.group.requestLease(first, second, words.includes("fresh"));
       case "acknowledge":
-        return this.group.acknowledge(first, second, numbers[2] ?? 0);
+        return this.group.acknowledgeLease(first, second, numbers[2] ?? 0);
       case "end-lease":
         return this.group.endLease(first, second);
       case "compact":
@@ -119,17 +119,17 @@ class Interpreter {
       case "restore":
         return this.group.restore(first, second);
       case "fetch":
-        return this.group.fetch(first);
+        return this.group.completeFetches(first);
       case "stabilize":
         return this.group.stabilize(numbers);
       case "status":
-        return this.group.status();
+        return this.group.printStatus();
       case "progress":
-        return this.group.progress(first);
+        return this.group.printProgress(first);
       case "members":
-        return this.group.members();
+        return this.group.printMembers();
       case "queue":
-        return this.group.queue();
+        return this.group.printQueuedMessages();
       default:
         throw new Error(`no such command: ${line}`);
     }
@@ -140,8 +140,8 @@ class Interpreter {
  * Runs a scenario, and returns its text with each block's expected output replaced by the actual output. `quiet` blocks
  * print nothing.
  */
-function replay(text: string): string {
-  const interpreter = new Interpreter();
+function runScenario(text: string): string {
+  const interpreter = new ScenarioInterpreter();
   const blocks = text.trimEnd().split(/\n{2,}/);
   const replayed = blocks.map((block) => {
     const [commands = ""] = block.split("\n----");
@@ -157,12 +157,12 @@ function replay(text: string): string {
   return `${replayed.join("\n\n")}\n`;
 }
 
-for (const name of readdirSync(folder).filter((each) => each.endsWith(".txt"))) {
-  const path = join(folder, name);
+for (const name of readdirSync(scenariosFolder).filter((each) => each.endsWith(".txt"))) {
+  const path = join(scenariosFolder, name);
   test(`a Raft group produces the recorded trace in the scenario: ${name.replace(".txt", "").replaceAll("-", " ")}`, () => {
     const text = readFileSync(path, "utf8");
-    const actual = replay(text);
-    if (update) writeFileSync(path, actual);
+    const actual = runScenario(text);
+    if (shouldUpdateScenarios) writeFileSync(path, actual);
     else assert.equal(actual, text);
   });
 }

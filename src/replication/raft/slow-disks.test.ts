@@ -14,22 +14,22 @@ import { bootstrapMembership } from "./membership.ts";
 import { createRaft, type Raft } from "./raft.ts";
 import { step } from "./step.ts";
 
-const messageMs = 1;
+const messageDelayMs = 1;
 const tickMs = 10;
 
-type Look = (now: number, rafts: readonly Raft[]) => boolean;
+type StopCondition = (now: number, rafts: readonly Raft[]) => boolean;
 
-interface Event {
+interface ScheduledInput {
   readonly at: number;
   readonly to: Raft;
   readonly input: Input;
 }
 
 /** How long a write takes on one replica's disk. */
-type WriteMs = (random: Random) => number;
+type WriteLatencyModel = (random: Random) => number;
 
-interface Options {
-  readonly disks: readonly WriteMs[];
+interface SimulationOptions {
+  readonly disks: readonly WriteLatencyModel[];
   readonly seed: number;
   readonly forMs: number;
   /** How often leaders append an entry; never if not given. */
@@ -40,7 +40,7 @@ interface Options {
  * Simulates a Raft group, and calls `look` after every simulated millisecond. Stops when `look` returns true or `forMs`
  * have passed.
  */
-function run({ disks, seed, forMs, proposeEveryMs }: Options, look: Look): void {
+function simulateGroup({ disks, seed, forMs, proposeEveryMs }: SimulationOptions, look: StopCondition): void {
   const random = seededRandom(seed);
   const members = disks.map((_, i) => replicaId(i + 1));
   const rafts = members.map((id) =>
@@ -65,7 +65,7 @@ function run({ disks, seed, forMs, proposeEveryMs }: Options, look: Look): void 
     ),
   );
   const diskFreeAt = rafts.map(() => 0);
-  let events: Event[] = [];
+  let events: ScheduledInput[] = [];
   for (let now = 0; now < forMs; now++) {
     const due = events.filter(({ at }) => at <= now);
     events = events.filter(({ at }) => at > now);
@@ -79,7 +79,7 @@ function run({ disks, seed, forMs, proposeEveryMs }: Options, look: Look): void 
           const receiver = rafts.find(({ config }) => config.id === effect.message.to);
           if (receiver === undefined) continue;
           events.push({
-            at: now + messageMs,
+            at: now + messageDelayMs,
             to: receiver,
             input: { kind: "message", message: effect.message },
           });
@@ -96,14 +96,14 @@ function run({ disks, seed, forMs, proposeEveryMs }: Options, look: Look): void 
 }
 
 /** Milliseconds until a leader is elected. `meanMs`: the average duration of a write on each replica's disk. */
-function untilElected(meanMs: readonly number[], seed: number): number {
+function msUntilLeaderElected(meanMs: readonly number[], seed: number): number {
   const disks = meanMs.map(
-    (mean): WriteMs =>
+    (mean): WriteLatencyModel =>
       (random) =>
         -Math.log(1 - random()) * mean,
   );
   let elected = Number.POSITIVE_INFINITY;
-  run({ disks, seed, forMs: 60_000 }, (now, rafts) => {
+  simulateGroup({ disks, seed, forMs: 60_000 }, (now, rafts) => {
     const isLed = rafts.some(({ role }) => role === "leader");
     if (isLed) elected = now;
     return isLed;
@@ -121,18 +121,18 @@ for (const meanMs of [
 ]) {
   test(`a group whose disks need about ${meanMs.join(", ")} ms for a write elects a leader`, () => {
     for (let seed = 1; seed <= byDepth(5, 5, 50); seed++) {
-      const ms = untilElected(meanMs, seed);
+      const ms = msUntilLeaderElected(meanMs, seed);
       assert.ok(ms < 20_000, `seed ${seed}: ${ms} ms`);
     }
   });
 }
 
 test("a group goes through at most 15 terms in five minutes, even if all disks repeatedly stall for a second or more", () => {
-  const stalls: WriteMs = (random) => (random() < 0.02 ? 1_000 + 1_000 * random() : 10 * random());
+  const stalls: WriteLatencyModel = (random) => (random() < 0.02 ? 1_000 + 1_000 * random() : 10 * random());
   for (let seed = 1; seed <= byDepth(1, 1, 5); seed++) {
     let terms = 0;
     const group = { disks: [stalls, stalls, stalls], seed, forMs: 300_000, proposeEveryMs: 100 };
-    run(group, (_, rafts) => {
+    simulateGroup(group, (_, rafts) => {
       terms = Math.max(...rafts.map((raft) => raft.term));
       return false;
     });

@@ -5,8 +5,8 @@
 import { assert, present, unreachable } from "../../lib/assert.ts";
 import { logIndex } from "../../lib/units.ts";
 import { broadcastRound, handleFetched, replicateToAll } from "./append-sender.ts";
-import { advanceCommit, deliver } from "./commit.ts";
-import { diskHangs, watchDisk } from "./disk-health.ts";
+import { advanceCommit, deliverCommittedEntries } from "./commit.ts";
+import { checkForHungDisk, isDiskHung } from "./disk-health.ts";
 import type { Effect, Input } from "./effect.ts";
 import {
   becomeFollower,
@@ -25,20 +25,25 @@ import { voterCount } from "./membership.ts";
 import { changeMembership, promoteLearner } from "./membership-changes.ts";
 import type { Message } from "./message.ts";
 import { handlePersisted, isHardStateDurable, restoreLog, writeChanges } from "./persistence.ts";
-import { handleQuiesce, quiesceIfIdle, wake } from "./quiescence.ts";
+import { endQuiescence, handleQuiesce, quiesceIfIdle } from "./quiescence.ts";
 import {
   envelope,
   type LeaderState,
   majorityHasDiskSpace,
+  majoritySilentSince,
   mayAppend,
   mayCampaign,
   type Raft,
   send,
-  silentSince,
 } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
-import { confirmRounds, read } from "./read-index.ts";
-import { checkRecovered, handleRecoverGrant, handleRecoverRequest, requestBarrier } from "./recovery.ts";
+import { confirmRounds, requestReadIndex } from "./read-index.ts";
+import {
+  checkRecovered,
+  handleRecoverGrant,
+  handleRecoverRequest,
+  requestRecoveryBarrier,
+} from "./recovery.ts";
 import {
   handleAccepted,
   handleAppend,
@@ -53,18 +58,18 @@ export function step(raft: Raft, now: number, input: Input): readonly Effect[] {
   assert(now >= raft.now, () => `the clock went back from ${raft.now} to ${now}`);
   raft.now = now;
   raft.effects = [];
-  if (raft.leaderState !== undefined && input.kind !== "tick") wake(raft);
-  dispatch(raft, input);
+  if (raft.leaderState !== undefined && input.kind !== "tick") endQuiescence(raft);
+  dispatchInput(raft, input);
   checkRecovered(raft);
-  reportMembership(raft);
+  reportMembershipChange(raft);
   writeChanges(raft);
-  deliver(raft);
+  deliverCommittedEntries(raft);
   quiesceIfIdle(raft);
   raft.log.trim(raft.durable);
   return raft.effects;
 }
 
-function dispatch(raft: Raft, input: Input): void {
+function dispatchInput(raft: Raft, input: Input): void {
   switch (input.kind) {
     case "tick":
       return tick(raft);
@@ -80,7 +85,7 @@ function dispatch(raft: Raft, input: Input): void {
       if (raft.leaderState !== undefined) raft.leaderState.mayQuiesce = true;
       return;
     case "wake":
-      return wake(raft);
+      return endQuiescence(raft);
     case "persisted": {
       const wasDurable = isHardStateDurable(raft);
       handlePersisted(raft, input.ticket);
@@ -90,7 +95,7 @@ function dispatch(raft: Raft, input: Input): void {
     case "fetched":
       return handleFetched(raft, input.peer, input.from, input.entries);
     case "read":
-      return read(raft, input.id);
+      return requestReadIndex(raft, input.id);
     case "peer-gone":
       return handlePeerGone(raft, input.peer);
     case "lease":
@@ -132,10 +137,10 @@ function tick(raft: Raft): void {
   // A gap of more than one heartbeat interval between ticks means that this process was paused or busy, so it does not
   // count as running time. Messages that arrived meanwhile are handled after this tick.
   const ranMs = Math.min(passedMs, raftTimes.heartbeatMs);
-  watchDisk(raft, Math.min(ranMs, raft.now - raft.disk.busySince));
+  checkForHungDisk(raft, Math.min(ranMs, raft.now - raft.disk.busySince));
   if (raft.leaderState !== undefined) tickLeader(raft, raft.leaderState, ranMs < passedMs);
-  else if (raft.recovery !== undefined) requestBarrier(raft, raft.recovery);
-  else if (!mayCampaign(raft) || !isHardStateDurable(raft) || diskHangs(raft)) forgetLeader(raft);
+  else if (raft.recovery !== undefined) requestRecoveryBarrier(raft, raft.recovery);
+  else if (!mayCampaign(raft) || !isHardStateDurable(raft) || isDiskHung(raft)) forgetSilentLeader(raft);
   else if (raft.now >= raft.electionAt) startPreVote(raft);
 }
 
@@ -143,11 +148,11 @@ function tick(raft: Raft): void {
  * Forgets a silent leader after the election timeout. Used instead of starting an election when this replica may not
  * campaign.
  */
-function forgetLeader(raft: Raft): void {
+function forgetSilentLeader(raft: Raft): void {
   if (raft.now >= raft.electionAt && raft.leader !== undefined) becomeFollower(raft, raft.term, undefined);
 }
 
-function reportMembership(raft: Raft): void {
+function reportMembershipChange(raft: Raft): void {
   const { members } = raft.log;
   if (members === raft.members) return;
   raft.members = members;
@@ -160,7 +165,7 @@ function reportMembership(raft: Raft): void {
  */
 function tickLeader(raft: Raft, leaderState: LeaderState, isLate: boolean): void {
   const alone = voterCount(present(raft.log.members, "a leader knows the members")) === 1;
-  const isSilent = raft.now - silentSince(leaderState) >= raftTimes.electionTimeoutMinMs;
+  const isSilent = raft.now - majoritySilentSince(leaderState) >= raftTimes.electionTimeoutMinMs;
   // After this process was paused, the followers may still follow it, so give them one heartbeat interval to answer
   // before stepping down. Once an election timeout has passed, this grace period is given only once per confirmed
   // round. A shorter pause before that must not use it up.
@@ -180,7 +185,7 @@ function tickLeader(raft: Raft, leaderState: LeaderState, isLate: boolean): void
     confirmRounds(raft);
   }
   updateTransfer(raft, leaderState);
-  if (leaderState.transfer !== undefined) wake(raft);
+  if (leaderState.transfer !== undefined) endQuiescence(raft);
   promoteLearner(raft, leaderState);
   // A lease that held up a commit may have expired.
   advanceCommit(raft);
@@ -210,9 +215,9 @@ function receive(raft: Raft, message: Message): void {
     case "quiesce":
       return handleQuiesce(raft, message);
     case "wake":
-      return wake(raft);
+      return endQuiescence(raft);
     case "vote-request":
-      wake(raft);
+      endQuiescence(raft);
       return handleVoteRequest(raft, message);
     case "vote-reply":
       return handleVoteReply(raft, message);
@@ -235,7 +240,7 @@ function receive(raft: Raft, message: Message): void {
       return raft.leaderState === undefined ? undefined : advanceTransfer(raft, raft.leaderState);
     case "timeout-now":
       if (message.term !== raft.term || raft.leader !== message.from) return;
-      if (!mayCampaign(raft) || diskHangs(raft)) return;
+      if (!mayCampaign(raft) || isDiskHung(raft)) return;
       return startElection(raft, true);
     case "stale-incarnation":
       if (message.newestKnown > raft.config.incarnation)

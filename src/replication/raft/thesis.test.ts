@@ -12,7 +12,7 @@ import { raftTimes } from "./raft-times.ts";
 test("thesis 3.6.2: a new leader's first entry is a no-op that repeats the current membership", () => {
   const replica = new Replica({ log: [1] });
   replica.becomeLeader();
-  assert.deepEqual(replica.terms, [1, 2]);
+  assert.deepEqual(replica.entryTerms, [1, 2]);
   assert.equal(replica.raft.log.slice(logIndex(2), 1)?.[0]?.kind, "membership");
 });
 
@@ -20,7 +20,7 @@ test("thesis 3.6.2: a new leader's first entry is a no-op that repeats the curre
  * Makes `replica` the leader, and advances time until it begins to transfer leadership to `target`, which acknowledges
  * every entry.
  */
-function untilTransfer(replica: Replica, target: number): void {
+function leadUntilTransferBegins(replica: Replica, target: number): void {
   replica.becomeLeader();
   for (let ms = 0; replica.raft.leaderState?.transfer === undefined; ms += 50) {
     assert.ok(ms <= raftTimes.transferCooldownMs, "a transfer begins");
@@ -32,19 +32,19 @@ function untilTransfer(replica: Replica, target: number): void {
 
 test("thesis 3.10: during a transfer, the leader accepts no new entries, and sends TimeoutNow once the target has caught up", () => {
   const replica = new Replica();
-  untilTransfer(replica, 3);
+  leadUntilTransferBegins(replica, 3);
   const last = replica.raft.log.lastIndex;
   replica.propose();
   assert.equal(replica.raft.log.lastIndex, last);
   assert.deepEqual(
-    replica.takeSent("timeout-now").map((message) => message.to),
+    replica.takeSentMessages("timeout-now").map((message) => message.to),
     [3],
   );
 });
 
 test("thesis 3.10: if the transfer's target does not take over within an election timeout, the leader accepts entries again", () => {
   const replica = new Replica();
-  untilTransfer(replica, 3);
+  leadUntilTransferBegins(replica, 3);
   for (let ms = 0; ms < raftTimes.electionTimeoutMinMs; ms += 50) {
     acknowledge(replica, 2);
     replica.tick(50);
@@ -77,12 +77,12 @@ test("thesis 3.10: TimeoutNow starts an election at once, and voters answer it e
   target.receive("append", 2, 1);
   target.receive("timeout-now", 2, 1);
   assert.equal(target.raft.role, "candidate");
-  assert.ok(target.takeSent("vote-request").every((request) => request.transfer && !request.pre));
+  assert.ok(target.takeSentMessages("vote-request").every((request) => request.transfer && !request.pre));
 
   const voter = new Replica();
   voter.receive("append", 2, 1);
   voter.receive("vote-request", 3, 2, { transfer: true });
-  assert.equal(voter.takeSent("vote-reply")[0]?.ballot, "granted");
+  assert.equal(voter.takeSentMessages("vote-reply")[0]?.ballot, "granted");
 });
 
 test("thesis 3.10: a TimeoutNow that is late, or not from the leader, is ignored", () => {
@@ -137,13 +137,13 @@ test("thesis 6.2: a vote request is ignored within the minimum election timeout 
   replica.now += raftTimes.electionTimeoutMinMs - 1;
   replica.receive("vote-request", 3, 7);
   assert.equal(replica.raft.term, 1);
-  assert.deepEqual(replica.takeSent("vote-reply"), []);
+  assert.deepEqual(replica.takeSentMessages("vote-reply"), []);
   replica.now += 1;
   replica.receive("vote-request", 3, 7);
-  assert.equal(replica.takeSent("vote-reply")[0]?.ballot, "granted");
+  assert.equal(replica.takeSentMessages("vote-reply")[0]?.ballot, "granted");
 });
 
-function readsOf(effects: readonly Effect[]): readonly (readonly [number, number])[] {
+function confirmedReads(effects: readonly Effect[]): readonly (readonly [number, number])[] {
   return effects.flatMap((effect) =>
     effect.kind === "read-ready" ? effect.ids.map((id) => [id, effect.index] as const) : [],
   );
@@ -154,10 +154,10 @@ test("thesis 6.4: a read waits until the leader has committed an entry of its te
   replica.becomeLeader();
   replica.input({ kind: "read", id: 1 });
   replica.receive("accepted", 2, 2, { match: logIndex(1), round: 1 });
-  assert.deepEqual(readsOf(replica.takeEffects()), []);
+  assert.deepEqual(confirmedReads(replica.takeEffects()), []);
   acknowledge(replica, 2);
   acknowledge(replica, 2);
-  assert.deepEqual(readsOf(replica.takeEffects()), [[1, 2]]);
+  assert.deepEqual(confirmedReads(replica.takeEffects()), [[1, 2]]);
 });
 
 test("thesis 6.4: a read is confirmed only by a heartbeat round that began after the read was requested", () => {
@@ -168,9 +168,13 @@ test("thesis 6.4: a read is confirmed only by a heartbeat round that began after
   const underWay = replica.raft.leaderState?.round ?? 0;
   replica.input({ kind: "read", id: 1 });
   replica.receive("accepted", 2, 1, { match: logIndex(1), round: underWay });
-  assert.deepEqual(readsOf(replica.takeEffects()), [], "the answer was under way when the read was asked");
+  assert.deepEqual(
+    confirmedReads(replica.takeEffects()),
+    [],
+    "the answer was under way when the read was asked",
+  );
   replica.receive("accepted", 2, 1, { match: logIndex(1), round: underWay + 1 });
-  assert.deepEqual(readsOf(replica.takeEffects()), [[1, 1]]);
+  assert.deepEqual(confirmedReads(replica.takeEffects()), [[1, 1]]);
 });
 
 test("thesis 6.4: a leader that is deposed refuses all its pending reads", () => {
@@ -190,7 +194,7 @@ test("thesis 9.6: a replica raises its term only after a majority has granted it
   const replica = new Replica({ term: 1 });
   replica.tick(1_000);
   assert.deepEqual(
-    replica.takeSent("vote-request").map((request) => [request.term, request.pre]),
+    replica.takeSentMessages("vote-request").map((request) => [request.term, request.pre]),
     [
       [2, true],
       [2, true],
@@ -218,7 +222,7 @@ test("thesis 9.6: a follower that has recently heard from a leader ignores pre-v
   replica.receive("append", leader, 1);
   replica.takeEffects();
   replica.receive("vote-request", 3, 2, { pre: true });
-  assert.deepEqual(replica.takeSent("vote-reply"), []);
+  assert.deepEqual(replica.takeSentMessages("vote-reply"), []);
 });
 
 test("a leader without other voters does not accumulate unconfirmed heartbeat rounds", () => {

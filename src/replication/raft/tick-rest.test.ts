@@ -3,35 +3,35 @@ import { test } from "node:test";
 import { replicaId } from "../../lib/units.ts";
 import { acknowledge, entry, Replica } from "./one-replica.test-support.ts";
 import { raftTimes } from "./raft-times.ts";
-import { tickRestMs } from "./tick-rest.ts";
+import { allowedTickSleepMs } from "./tick-rest.ts";
 
-function follower(): Replica {
+function followerWithLeader(): Replica {
   const replica = new Replica();
   replica.receive("append", 2, 1);
   return replica;
 }
 
 test("a follower's timer may sleep after a heartbeat, but never past the election timeout", () => {
-  assert.equal(tickRestMs(new Replica().raft), 0);
-  const replica = follower();
-  assert.equal(tickRestMs(replica.raft), raftTimes.electionTimeoutMinMs);
-  for (let restMs = tickRestMs(replica.raft); restMs > 0; restMs = tickRestMs(replica.raft))
+  assert.equal(allowedTickSleepMs(new Replica().raft), 0);
+  const replica = followerWithLeader();
+  assert.equal(allowedTickSleepMs(replica.raft), raftTimes.electionTimeoutMinMs);
+  for (let restMs = allowedTickSleepMs(replica.raft); restMs > 0; restMs = allowedTickSleepMs(replica.raft))
     replica.tick(restMs);
   assert.ok(replica.now < replica.raft.electionAt);
 });
 
 test("a follower's timer stops sleeping when its leader's process has exited", () => {
-  const replica = follower();
+  const replica = followerWithLeader();
   replica.input({ kind: "peer-gone", peer: replicaId(2) });
-  assert.equal(tickRestMs(replica.raft), 0);
+  assert.equal(allowedTickSleepMs(replica.raft), 0);
 });
 
 test("a pending write stops the timer from sleeping, and the sleep before it does not count as a hung disk", () => {
-  const replica = follower();
+  const replica = followerWithLeader();
   replica.fastDisk = false;
   replica.now += 90;
   replica.receive("append", 2, 1, { entries: [entry(1, 1)] });
-  assert.equal(tickRestMs(replica.raft), 0);
+  assert.equal(allowedTickSleepMs(replica.raft), 0);
   replica.tick(10);
   assert.equal(replica.raft.disk.pendingMs, 10);
 });
@@ -39,13 +39,13 @@ test("a pending write stops the timer from sleeping, and the sleep before it doe
 test("a leader's timer sleeps only while all entries are committed, and never past the next heartbeat", () => {
   const replica = new Replica();
   replica.becomeLeader();
-  assert.equal(tickRestMs(replica.raft), 0);
+  assert.equal(allowedTickSleepMs(replica.raft), 0);
   acknowledge(replica, 2);
-  assert.equal(tickRestMs(replica.raft), raftTimes.heartbeatMs);
+  assert.equal(allowedTickSleepMs(replica.raft), raftTimes.heartbeatMs);
   replica.tick(raftTimes.heartbeatMs - 5);
-  assert.equal(tickRestMs(replica.raft), 5);
+  assert.equal(allowedTickSleepMs(replica.raft), 5);
   replica.propose();
-  assert.equal(tickRestMs(replica.raft), 0);
+  assert.equal(allowedTickSleepMs(replica.raft), 0);
 });
 
 test("a leader whose timer sleeps still steps down on time when its followers stop answering", () => {
@@ -55,7 +55,7 @@ test("a leader whose timer sleeps still steps down on time when its followers st
   const dueAt = replica.now + raftTimes.electionTimeoutMinMs;
   // Add 1 ms to each sleep, because real timers fire a little late.
   while (replica.raft.role === "leader")
-    replica.tick(Math.max(raftTimes.tickMs, tickRestMs(replica.raft) + 1));
+    replica.tick(Math.max(raftTimes.tickMs, allowedTickSleepMs(replica.raft) + 1));
   assert.ok(
     replica.now >= dueAt && replica.now <= dueAt + raftTimes.tickMs,
     `${replica.now - dueAt} ms late`,

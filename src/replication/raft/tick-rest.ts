@@ -3,11 +3,11 @@
  * time.
  */
 import type { Raft } from "./raft.ts";
-import { silentSince } from "./raft.ts";
+import { majoritySilentSince } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
 
 /** Returns how long the replica can go without a tick. That is 0 during a write, commit, transfer, recovery or election. */
-export function tickRestMs(raft: Raft): number {
+export function allowedTickSleepMs(raft: Raft): number {
   const { leaderState, leaderContactAt, now } = raft;
   const { electionTimeoutMinMs } = raftTimes;
   if (raft.lastTicket !== raft.persistedTicket || raft.recovery !== undefined) return 0;
@@ -19,6 +19,6 @@ export function tickRestMs(raft: Raft): number {
   if (raft.commit < raft.log.lastIndex || leaderState.transfer !== undefined) return 0;
   // step.ts mistakes a sleep of a whole heartbeat interval for a process pause, and then gives the followers extra time
   // to answer. So a leader whose followers are silent stops sleeping early enough to still step down on time.
-  if (now - silentSince(leaderState) >= electionTimeoutMinMs / 2) return 0;
+  if (now - majoritySilentSince(leaderState) >= electionTimeoutMinMs / 2) return 0;
   return Math.max(0, leaderState.nextHeartbeatAt - now);
 }

@@ -55,24 +55,24 @@ export async function readBase(directory: LogDirectory): Promise<BaseRecord> {
   if (record === undefined) return uncompactedBase;
   const { index, term: ofTerm, segment, sequence, members } = record as Record<string, unknown>;
   return {
-    index: logIndex(checkedCount(index)),
-    term: term(checkedCount(ofTerm)),
-    segment: checkedCount(segment),
-    sequence: checkedCount(sequence),
-    members: members === undefined ? undefined : membersOf(members),
+    index: logIndex(parseNonNegativeInteger(index)),
+    term: term(parseNonNegativeInteger(ofTerm)),
+    segment: parseNonNegativeInteger(segment),
+    sequence: parseNonNegativeInteger(sequence),
+    members: members === undefined ? undefined : parseMembers(members),
   };
 }
 
-function membersOf(value: unknown): Membership {
+function parseMembers(value: unknown): Membership {
   const wrong = new WalDamaged(baseFileName, 0, "it does not contain a valid list of members");
   if (!Array.isArray(value)) throw wrong;
   return value.map(({ id, role, address }: Record<string, unknown>) => {
     if ((role !== "voter" && role !== "learner") || typeof address !== "string") throw wrong;
-    return { id: replicaId(checkedCount(id)), role, address };
+    return { id: replicaId(parseNonNegativeInteger(id)), role, address };
   });
 }
 
-function checkedCount(value: unknown): number {
+function parseNonNegativeInteger(value: unknown): number {
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
   throw new WalDamaged(baseFileName, 0, "it does not contain a valid log position");
 }

@@ -29,17 +29,17 @@ export async function removeSegmentsBelow(directory: LogDirectory, first: number
 export class Compactor {
   readonly #directory: LogDirectory;
   readonly #log: LogState;
-  readonly #space: DiskSpaceWaiter;
+  readonly #diskSpaceWaiter: DiskSpaceWaiter;
   readonly #keptBytes: number;
   /** The number of compactions and resets that are running or queued. */
-  #tasks = 0;
-  #last: Promise<unknown> = Promise.resolve();
+  #pendingTaskCount = 0;
+  #lastTask: Promise<unknown> = Promise.resolve();
 
   /** The compactor updates the base, the entries and the segments of `log`. */
   constructor(directory: LogDirectory, log: LogState, space: DiskSpaceWaiter, keptBytes: number) {
     this.#directory = directory;
     this.#log = log;
-    this.#space = space;
+    this.#diskSpaceWaiter = space;
     this.#keptBytes = keptBytes;
   }
 
@@ -49,8 +49,8 @@ export class Compactor {
    * the disk is too full to write `base.json`.
    */
   async compact(through: LogIndex): Promise<LogBase | undefined> {
-    if (this.#tasks > 0) return undefined;
-    return this.#exclusively(() => this.#compact(through));
+    if (this.#pendingTaskCount > 0) return undefined;
+    return this.#runExclusively(() => this.#compact(through));
   }
 
   /**
@@ -59,34 +59,34 @@ export class Compactor {
    * full, and returns false if the log is closed meanwhile.
    */
   reset(base: ResetBase, sequence: number): Promise<boolean> {
-    return this.#exclusively(async () => {
+    return this.#runExclusively(async () => {
       const log = this.#log;
-      const segment = log.segments.withLastTwoGroups ?? log.base.segment;
+      const segment = log.segments.segmentOfSecondLastGroup ?? log.base.segment;
       const record = { ...base, segment, sequence, members: base.members };
-      if (!(await this.#space.retry(() => writeBase(this.#directory, record)))) return false;
+      if (!(await this.#diskSpaceWaiter.retry(() => writeBase(this.#directory, record)))) return false;
       log.base = record;
       log.index.clear(logIndex(base.index + 1));
       log.segments.forgetEntries();
-      await this.#remove(segment);
+      await this.#deleteSegmentsBefore(segment);
       return true;
     });
   }
 
   /** Resolves when no compaction or reset is running. */
   async close(): Promise<void> {
-    await this.#last;
+    await this.#lastTask;
   }
 
   async #compact(limit: LogIndex): Promise<LogBase | undefined> {
     const { index: entries, segments, base, memberships } = this.#log;
-    const through = logIndex(Math.min(limit, entries.readable));
+    const through = logIndex(Math.min(limit, entries.lastReadableIndex));
     const mark = entries.find(through)?.point;
     if (mark === undefined) return undefined;
     const position = { segment: mark.segment, offset: mark.place.offset };
     const chosen = chooseFirstSegment(segments.list, entries.lastAdded, through, position, this.#keptBytes);
     if (chosen === undefined) return undefined;
     const { index, segment } = chosen;
-    const term = index === base.index ? base.term : await this.#termAt(index);
+    const term = index === base.index ? base.term : await this.#readTermAt(index);
     if (term === undefined) return undefined;
     const record = { index, term, segment, sequence: base.sequence, members: memberships.membersAt(index) };
     try {
@@ -98,35 +98,35 @@ export class Compactor {
       throw error;
     }
     this.#log.base = record;
-    entries.forget(logIndex(index + 1), segment);
-    await this.#remove(segment);
+    entries.forgetBefore(logIndex(index + 1), segment);
+    await this.#deleteSegmentsBefore(segment);
     return { index, term };
   }
 
-  async #termAt(index: LogIndex): Promise<LogBase["term"] | undefined> {
+  async #readTermAt(index: LogIndex): Promise<LogBase["term"] | undefined> {
     const entries = await readEntries(this.#directory, this.#log.index, index, 0);
     return entries?.[0]?.term;
   }
 
-  async #remove(first: number): Promise<void> {
+  async #deleteSegmentsBefore(first: number): Promise<void> {
     this.#log.segments.forgetBefore(first);
     await removeSegmentsBelow(this.#directory, first);
-    this.#space.retryNow();
+    this.#diskSpaceWaiter.retryNow();
   }
 
-  #exclusively<T>(task: () => Promise<T>): Promise<T> {
-    const before = this.#last;
-    this.#tasks++;
+  #runExclusively<T>(task: () => Promise<T>): Promise<T> {
+    const before = this.#lastTask;
+    this.#pendingTaskCount++;
     const run = async (): Promise<T> => {
       await before;
       try {
         return await task();
       } finally {
-        this.#tasks--;
+        this.#pendingTaskCount--;
       }
     };
     const result = run();
-    this.#last = result.catch(() => {});
+    this.#lastTask = result.catch(() => {});
     return result;
   }
 }

@@ -11,7 +11,15 @@ import type { HardState } from "../raft/effect.ts";
 import type { LogBase } from "../raft/log-view.ts";
 import { CrashFiles } from "./doubles/crash-files.ts";
 import { LogDirectory } from "./log-directory.ts";
-import { check, compact, entry, identity, LogModel, open, writeOf } from "./model.test-support.ts";
+import {
+  assertLogMatchesModel,
+  buildWalWrite,
+  compactLogAndModel,
+  entry,
+  LogModel,
+  openTestWal,
+  testIdentity,
+} from "./model.test-support.ts";
 import { type RecoveredLog, type WalWrite, WriteAheadLog } from "./write-ahead-log.ts";
 
 const dir = "/wal";
@@ -19,8 +27,8 @@ const segmentBytes = 3_000;
 
 function randomWrite(random: Random, model: LogModel): WalWrite {
   const back = random() < 0.2 ? integerBetween(random, 0, 10) : 0;
-  return writeOf({
-    from: model.place(back),
+  return buildWalWrite({
+    from: model.overwriteStartIndex(back),
     count: integerBetween(random, 0, 5),
     term: integerBetween(random, 1, 6),
     bytes: random() < 0.1 ? 4_000 : integerBetween(random, 0, 600),
@@ -32,7 +40,7 @@ function randomWrite(random: Random, model: LogModel): WalWrite {
  * Tracks the states that the log may be in after a crash. Each contains all acknowledged writes, plus any prefix of the
  * later ones. Of the last write, only the term and vote may have survived, because they are written before the entries.
  */
-class Histories {
+class PossibleLogStates {
   #models: LogModel[] = [new LogModel()];
   #acknowledged = 0;
   /** For each unacknowledged write, in order: the position in `#models` of the state after that write. */
@@ -44,27 +52,27 @@ class Histories {
 
   /** Records a write, and returns a function to call when the log acknowledges it. */
   write(write: WalWrite): () => void {
-    if (write.hardState !== undefined) this.#half(write.hardState);
+    if (write.hardState !== undefined) this.#addStateWithOnlyHardState(write.hardState);
     const model = Object.assign(new LogModel(), this.newest);
     model.apply(write);
-    return this.#complete(model);
+    return this.#addCompletedState(model);
   }
 
   /** Records a reset, and returns a function to call when the reset is acknowledged. */
   reset(base: LogBase, hardState: HardState): () => void {
-    this.#half(hardState);
+    this.#addStateWithOnlyHardState(hardState);
     const model = Object.assign(new LogModel(), this.newest);
     model.reset(base, hardState);
-    return this.#complete(model);
+    return this.#addCompletedState(model);
   }
 
-  #half(hardState: HardState): void {
+  #addStateWithOnlyHardState(hardState: HardState): void {
     const half = Object.assign(new LogModel(), this.newest);
     half.apply({ hardState, entries: [] });
     this.#models.push(half);
   }
 
-  #complete(model: LogModel): () => void {
+  #addCompletedState(model: LogModel): () => void {
     const number = this.#models.push(model) - 1;
     this.#pending.push(number);
     return () => {
@@ -73,7 +81,7 @@ class Histories {
     };
   }
 
-  get pending(): number {
+  get pendingWriteCount(): number {
     return this.#pending.length;
   }
 
@@ -81,7 +89,7 @@ class Histories {
    * Asserts that the recovered log is one of the possible states, and makes that the only state. A later crash must not
    * lose anything that this recovery has reported.
    */
-  async survived(wal: WriteAheadLog, recovered: RecoveredLog): Promise<void> {
+  async assertRecoveredState(wal: WriteAheadLog, recovered: RecoveredLog): Promise<void> {
     const possible = this.#models.slice(this.#acknowledged);
     for (const model of possible) {
       const same =
@@ -90,7 +98,7 @@ class Histories {
         model.hardState.votedFor === recovered.hardState.votedFor;
       if (!same) continue;
       try {
-        await check(wal, recovered, model);
+        await assertLogMatchesModel(wal, recovered, model);
       } catch {
         // Several possible states can have the same last index, term and vote, so try the next. If none matches
         // completely, the test fails below.
@@ -108,7 +116,7 @@ class Histories {
   }
 }
 
-function resetAtRandom(wal: WriteAheadLog, random: Random, histories: Histories): void {
+function resetAtRandom(wal: WriteAheadLog, random: Random, histories: PossibleLogStates): void {
   const { newest } = histories;
   const of = term(integerBetween(random, 1, 6));
   const index = integerBetween(random, newest.committed, newest.lastIndex + 10);
@@ -116,17 +124,21 @@ function resetAtRandom(wal: WriteAheadLog, random: Random, histories: Histories)
   const hardState = { term: of, votedFor: replicaId(integerBetween(random, 1, 3)) };
   const done = histories.reset(base, hardState);
   void wal.reset(base, hardState).then(done);
-  resets++;
+  resetCount++;
 }
 
-let compactions = 0;
-let resets = 0;
+let compactionCount = 0;
+let resetCount = 0;
 
 /**
  * Simulates one process lifetime: opens the log, checks it, and writes at random until a crash at a random file
  * operation. Returns whether a torn tail was cut at startup.
  */
-async function live(files: CrashFiles, random: Random, histories: Histories): Promise<boolean> {
+async function runUntilCrash(
+  files: CrashFiles,
+  random: Random,
+  histories: PossibleLogStates,
+): Promise<boolean> {
   const died = files.dieAfter(integerBetween(random, 5, random() < 0.5 ? 250 : 800));
   let dead = false;
   let failed: (error: unknown) => void = () => {};
@@ -134,16 +146,16 @@ async function live(files: CrashFiles, random: Random, histories: Histories): Pr
     failed = reject;
   });
   const running = (async () => {
-    const { wal, recovered } = await open(files, dir, segmentBytes);
-    await histories.survived(wal, recovered);
+    const { wal, recovered } = await openTestWal(files, dir, segmentBytes);
+    await histories.assertRecoveredState(wal, recovered);
     if (recovered.cut !== undefined && random() < 0.5) await wal.clearCut();
     while (!dead) {
       // Compact only durable entries that will not be replaced. Writes continue meanwhile.
-      if (histories.pending === 0 && random() < 0.5) {
+      if (histories.pendingWriteCount === 0 && random() < 0.5) {
         const { newest } = histories;
         const through = integerBetween(random, newest.committed, newest.lastIndex);
-        compact(wal, newest, through).then((base) => {
-          if (base !== undefined) compactions++;
+        compactLogAndModel(wal, newest, through).then((base) => {
+          if (base !== undefined) compactionCount++;
         }, failed);
       }
       for (let i = integerBetween(random, 1, 4); i > 0; i--) {
@@ -152,7 +164,8 @@ async function live(files: CrashFiles, random: Random, histories: Histories): Pr
       }
       if (random() < 0.06) resetAtRandom(wal, random, histories);
       const most = random() < 0.3 ? 0 : 8;
-      while (histories.pending > most && !dead) await new Promise((resolve) => setImmediate(resolve));
+      while (histories.pendingWriteCount > most && !dead)
+        await new Promise((resolve) => setImmediate(resolve));
       await new Promise((resolve) => setImmediate(resolve));
     }
     return recovered.cut !== undefined;
@@ -165,17 +178,17 @@ async function live(files: CrashFiles, random: Random, histories: Histories): Pr
   return Promise.race([running, ended, failure]);
 }
 
-async function torture(seed: number, power: (random: Random) => boolean): Promise<void> {
+async function runRepeatedCrashes(seed: number, power: (random: Random) => boolean): Promise<void> {
   const random = seededRandom(seed);
   const files = new CrashFiles(random);
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
-  const histories = new Histories();
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes });
+  const histories = new PossibleLogStates();
   for (let boot = 0; boot < 8; boot++) {
-    await live(files, random, histories);
+    await runUntilCrash(files, random, histories);
     if (power(random)) files.losePower();
   }
-  const { wal, recovered } = await open(files, dir, segmentBytes);
-  await histories.survived(wal, recovered);
+  const { wal, recovered } = await openTestWal(files, dir, segmentBytes);
+  await histories.assertRecoveredState(wal, recovered);
   files.die();
 }
 
@@ -185,18 +198,18 @@ for (const [what, power] of [
   ["a random mix of power failures and process crashes", (random: Random) => random() < 0.5],
 ] as const) {
   test(`the write-ahead log keeps all acknowledged writes, in order, through ${what}`, async () => {
-    compactions = 0;
-    resets = 0;
+    compactionCount = 0;
+    resetCount = 0;
     for (let seed = 1; seed <= byDepth(3, 15); seed++) {
       try {
-        await torture(seed, power);
+        await runRepeatedCrashes(seed, power);
       } catch (error) {
         throw new Error(`seed ${seed}: ${(error as Error).message}`, { cause: error });
       }
     }
     assert.ok(
-      Math.min(compactions, resets) > byDepth(0, 20),
-      `${compactions} compactions and ${resets} resets were tried`,
+      Math.min(compactionCount, resetCount) > byDepth(0, 20),
+      `${compactionCount} compactions and ${resetCount} resets were tried`,
     );
   });
 }
@@ -205,8 +218,8 @@ test("entries recovered at startup survive a power failure, even if the previous
   let unacknowledged = 0;
   for (let seed = 1; seed <= byDepth(15, 60); seed++) {
     const files = new CrashFiles(seededRandom(seed));
-    await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
-    const { wal } = await open(files, dir, segmentBytes);
+    await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes });
+    const { wal } = await openTestWal(files, dir, segmentBytes);
     // Vary the number of earlier writes, so that the last write sometimes starts a new segment.
     const count = seed % 12;
     for (let i = 1; i <= count; i++) {
@@ -221,9 +234,9 @@ test("entries recovered at startup survive a power failure, even if the previous
     wal.write({ entries: [entry(count + 1, 1, 500)] }, () => assert.fail("it died before"));
     await synced;
     files.fault = () => undefined;
-    const first = await open(files, dir, segmentBytes);
+    const first = await openTestWal(files, dir, segmentBytes);
     files.losePower();
-    const second = await open(files, dir, segmentBytes);
+    const second = await openTestWal(files, dir, segmentBytes);
     assert.equal(second.recovered.lastIndex, first.recovered.lastIndex, `seed ${seed}`);
     if (first.recovered.lastIndex > count) unacknowledged++;
     files.die();

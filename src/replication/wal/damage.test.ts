@@ -9,14 +9,21 @@ import { seededRandom } from "../../lib/random.ts";
 import { WalDamaged } from "./damage.ts";
 import { CrashFiles } from "./doubles/crash-files.ts";
 import { LogDirectory } from "./log-directory.ts";
-import { check, entry, identity, LogModel, open, write } from "./model.test-support.ts";
+import {
+  assertLogMatchesModel,
+  entry,
+  LogModel,
+  openTestWal,
+  testIdentity,
+  writeToLogAndModel,
+} from "./model.test-support.ts";
 import { segmentHeaderBytes, segmentName } from "./segment-format.ts";
 import { WriteAheadLog } from "./write-ahead-log.ts";
 
 const dir = "/wal";
 const segmentBytes = 2_048;
 
-interface Fixture {
+interface WrittenLog {
   readonly files: CrashFiles;
   readonly image: Map<string, Uint8Array>;
   /** The expected contents of the log without its last write (`before`), and with it (`whole`). */
@@ -27,10 +34,10 @@ interface Fixture {
 }
 
 /** Creates a log with `groups` writes of about 300 bytes, each with three entries. */
-async function fixture(groups: number): Promise<Fixture> {
+async function writeTestLog(groups: number): Promise<WrittenLog> {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
-  const { wal } = await open(files, dir, segmentBytes);
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes });
+  const { wal } = await openTestWal(files, dir, segmentBytes);
   const before = new LogModel();
   const step = (i: number) => ({
     from: 3 * i + 1,
@@ -39,10 +46,10 @@ async function fixture(groups: number): Promise<Fixture> {
     bytes: 80,
     ...(i === 0 && { vote: 3 }),
   });
-  for (let i = 0; i < groups - 1; i++) await write(wal, before, step(i));
+  for (let i = 0; i < groups - 1; i++) await writeToLogAndModel(wal, before, step(i));
   const old = wal.stats;
   const whole = Object.assign(new LogModel(), before);
-  await write(wal, whole, step(groups - 1));
+  await writeToLogAndModel(wal, whole, step(groups - 1));
   const length = wal.stats.bytes - old.bytes;
   await wal.close();
   const name = segmentName(wal.stats.segments);
@@ -56,23 +63,23 @@ async function fixture(groups: number): Promise<Fixture> {
  * Asserts that the log opens without its last write, reports the torn tail at this and later starts until `clearCut`,
  * and accepts new writes.
  */
-async function expectCut(given: Fixture, from: number): Promise<void> {
+async function expectTornTailCut(given: WrittenLog, from: number): Promise<void> {
   const { files, before, last } = given;
-  const first = await open(files, dir, segmentBytes);
-  await check(first.wal, first.recovered, before);
+  const first = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(first.wal, first.recovered, before);
   assert.equal(first.recovered.cut?.segment, last.name);
   assert.equal(first.recovered.cut?.offset, from);
   const model = Object.assign(new LogModel(), before);
   const next = { from: before.entries.length + 1, count: 1, term: 9, bytes: 5, vote: 2 };
-  await write(first.wal, model, next);
+  await writeToLogAndModel(first.wal, model, next);
   files.losePower();
-  const second = await open(files, dir, segmentBytes);
-  await check(second.wal, second.recovered, model);
+  const second = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(second.wal, second.recovered, model);
   assert.deepEqual(second.recovered.cut, first.recovered.cut);
   await second.wal.clearCut();
   files.losePower();
-  const third = await open(files, dir, segmentBytes);
-  await check(third.wal, third.recovered, model);
+  const third = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(third.wal, third.recovered, model);
   assert.equal(third.recovered.cut, undefined);
   await third.wal.close();
 }
@@ -80,7 +87,7 @@ async function expectCut(given: Fixture, from: number): Promise<void> {
 async function expectDamage(files: CrashFiles, what: string): Promise<WalDamaged> {
   const image = files.image();
   let found: unknown;
-  await open(files, dir, segmentBytes).catch((error) => {
+  await openTestWal(files, dir, segmentBytes).catch((error) => {
     found = error;
   });
   assert.ok(found instanceof WalDamaged, `${what}: ${found}`);
@@ -88,36 +95,42 @@ async function expectDamage(files: CrashFiles, what: string): Promise<WalDamaged
   return found;
 }
 
-function zero(files: CrashFiles, path: string, from: number, to: number): void {
+function zeroBytes(files: CrashFiles, path: string, from: number, to: number): void {
   files.bytes(path).fill(0, from, to);
 }
 
 test("a torn last write never loses the term or the vote, because they are written twice", async () => {
-  const given = await fixture(4);
+  const given = await writeTestLog(4);
   const { files, whole } = given;
-  const { wal } = await open(files, dir, segmentBytes);
-  await write(wal, whole, { from: whole.entries.length + 1, count: 0, term: 7, bytes: 0, vote: 2 });
+  const { wal } = await openTestWal(files, dir, segmentBytes);
+  await writeToLogAndModel(wal, whole, {
+    from: whole.entries.length + 1,
+    count: 0,
+    term: 7,
+    bytes: 0,
+    vote: 2,
+  });
   await wal.close();
   const bytes = files.bytes(given.last.path);
   const last = bytes.findLastIndex((byte) => byte !== 0);
   bytes[last] = (bytes[last] as number) ^ 1;
-  const opened = await open(files, dir, segmentBytes);
+  const opened = await openTestWal(files, dir, segmentBytes);
   assert.ok(opened.recovered.cut !== undefined);
-  await check(opened.wal, opened.recovered, whole);
+  await assertLogMatchesModel(opened.wal, opened.recovered, whole);
   assert.deepEqual(opened.recovered.hardState, { term: 7, votedFor: 2 });
   await opened.wal.close();
 });
 
 test("an intact log is not mistaken for one with a torn tail", async () => {
-  const { files, whole } = await fixture(4);
-  const { wal, recovered } = await open(files, dir, segmentBytes);
-  await check(wal, recovered, whole);
+  const { files, whole } = await writeTestLog(4);
+  const { wal, recovered } = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(wal, recovered, whole);
   assert.equal(recovered.cut, undefined);
   await wal.close();
 });
 
 test("a last write that lacks its final 1 to 40 bytes, or ends within its header, is cut off and reported as torn", async () => {
-  const given = await fixture(4);
+  const given = await writeTestLog(4);
   const { files, image, last } = given;
   const places = [
     ...Array.from({ length: 40 }, (_, i) => last.to - 1 - i),
@@ -133,8 +146,8 @@ test("a last write that lacks its final 1 to 40 bytes, or ends within its header
         .every((byte) => byte === 0)
     )
       continue;
-    zero(files, last.path, at, last.to);
-    await expectCut(given, last.from);
+    zeroBytes(files, last.path, at, last.to);
+    await expectTornTailCut(given, last.from);
     cuts++;
   }
   assert.ok(cuts > 70, `${cuts} of the places were torn`);
@@ -142,12 +155,12 @@ test("a last write that lacks its final 1 to 40 bytes, or ends within its header
 
 test("a last write with any one sector missing is cut off, even if it is the first write of its segment", async () => {
   for (const groups of [4, 5, 6, 7]) {
-    const given = await fixture(groups);
+    const given = await writeTestLog(groups);
     const { files, image, last } = given;
     const begins = last.from === segmentHeaderBytes;
     for (let sector = Math.floor(last.from / 512); sector * 512 < last.to; sector++) {
       files.restore(image);
-      zero(files, last.path, Math.max(begins ? 0 : last.from, sector * 512), (sector + 1) * 512);
+      zeroBytes(files, last.path, Math.max(begins ? 0 : last.from, sector * 512), (sector + 1) * 512);
       if (
         files
           .bytes(last.path)
@@ -155,33 +168,33 @@ test("a last write with any one sector missing is cut off, even if it is the fir
           .every((byte) => byte === 0)
       )
         continue;
-      await expectCut(given, begins && sector === 0 ? 0 : last.from);
+      await expectTornTailCut(given, begins && sector === 0 ? 0 : last.from);
     }
   }
 });
 
 test("a last write of which no byte reached the disk is not reported as a torn tail", async () => {
-  const { files, before, last } = await fixture(4);
-  zero(files, last.path, last.from, last.to);
-  const { wal, recovered } = await open(files, dir, segmentBytes);
-  await check(wal, recovered, before);
+  const { files, before, last } = await writeTestLog(4);
+  zeroBytes(files, last.path, last.from, last.to);
+  const { wal, recovered } = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(wal, recovered, before);
   assert.equal(recovered.cut, undefined);
   await wal.close();
 });
 
 test("a flipped bit in the log's last write is treated as a torn tail", async () => {
-  const given = await fixture(4);
+  const given = await writeTestLog(4);
   const { files, image, last } = given;
   for (let at = last.from; at < last.to; at += 5) {
     files.restore(image);
     const bytes = files.bytes(last.path);
     bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8));
-    await expectCut(given, last.from);
+    await expectTornTailCut(given, last.from);
   }
 });
 
 test("a flipped bit anywhere before the log's last write is reported as damage, and no file is changed", async () => {
-  const { files, image, last } = await fixture(13);
+  const { files, image, last } = await writeTestLog(13);
   const segments = [...image.keys()].filter((path) => path.endsWith(".wal")).sort();
   assert.ok(segments.length >= 3);
   let flips = 0;
@@ -202,7 +215,7 @@ test("a flipped bit anywhere before the log's last write is reported as damage, 
 });
 
 test("a segment file that is missing, zeroed, truncated or replaced by another one is reported as damage", async () => {
-  const { files, image } = await fixture(16);
+  const { files, image } = await writeTestLog(16);
   const [first = "", second = "", third = ""] = [...image.keys()]
     .filter((path) => path.endsWith(".wal"))
     .sort();
@@ -225,15 +238,15 @@ test("a segment file that is missing, zeroed, truncated or replaced by another o
 });
 
 test("a corrupt format.json is reported as damage", async () => {
-  const { files } = await fixture(2);
+  const { files } = await writeTestLog(2);
   const bytes = files.bytes(join(dir, "format.json"));
   bytes[12] = (bytes[12] ?? 0) ^ 1;
   await expectDamage(files, "format.json");
 });
 
 test("reading entries that were corrupted after the log was opened throws WalDamaged", async () => {
-  const { files, image } = await fixture(8);
-  const { wal } = await open(files, dir, segmentBytes);
+  const { files, image } = await writeTestLog(8);
+  const { wal } = await openTestWal(files, dir, segmentBytes);
   const [first = ""] = [...image.keys()].filter((path) => path.endsWith(".wal")).sort();
   const bytes = files.bytes(first);
   bytes[500] = (bytes[500] ?? 0) ^ 4;
@@ -242,45 +255,48 @@ test("reading entries that were corrupted after the log was opened throws WalDam
 });
 
 test("a torn last write is not mistaken for damage if its payload looks like a later write's header", async () => {
-  const donor = await fixture(4);
+  const donor = await writeTestLog(4);
   const group = donor.files.bytes(donor.last.path).slice(donor.last.from, donor.last.to);
   const files = new CrashFiles(seededRandom(1));
-  const other = { ...identity, cluster: "other" };
+  const other = { ...testIdentity, cluster: "other" };
   await WriteAheadLog.format(new LogDirectory(dir, files), other, { segmentBytes });
-  const { wal } = await open(files, dir, segmentBytes, other);
+  const { wal } = await openTestWal(files, dir, segmentBytes, other);
   const payload = new Uint8Array(group.length + 4);
   payload.set(group, 4);
   await new Promise<void>((resolve) => wal.write({ entries: [{ ...entry(1, 1, 0), payload }] }, resolve));
   await wal.close();
   const bytes = files.bytes(join(dir, segmentName(1)));
   bytes[segmentHeaderBytes + 20] = (bytes[segmentHeaderBytes + 20] ?? 0) ^ 1;
-  const { wal: again, recovered } = await open(files, dir, segmentBytes, other);
+  const { wal: again, recovered } = await openTestWal(files, dir, segmentBytes, other);
   assert.equal(recovered.lastIndex, 0);
   assert.notEqual(recovered.cut, undefined);
   await again.close();
 });
 
 /** Creates a log whose last write is the first of a new segment. Also returns the location of the write before it. */
-async function justRolled(): Promise<{ readonly given: Fixture; readonly previous: Fixture["last"] }> {
-  let previous = (await fixture(1)).last;
+async function writeLogIntoNewSegment(): Promise<{
+  readonly given: WrittenLog;
+  readonly previous: WrittenLog["last"];
+}> {
+  let previous = (await writeTestLog(1)).last;
   for (let groups = 2; ; groups++) {
-    const given = await fixture(groups);
+    const given = await writeTestLog(groups);
     if (given.last.name !== previous.name) return { given, previous };
     previous = given.last;
   }
 }
 
 test("a missing write at the end of a segment is reported as damage if the next segment continues the log", async () => {
-  const { given, previous } = await justRolled();
-  zero(given.files, previous.path, previous.from, previous.to);
+  const { given, previous } = await writeLogIntoNewSegment();
+  zeroBytes(given.files, previous.path, previous.from, previous.to);
   const damage = await expectDamage(given.files, "zeros where a group was");
   assert.deepEqual([damage.segment, damage.offset], [previous.name, previous.from]);
 });
 
 test("a torn write at the end of a segment is reported as damage if the next segment contains any data", async () => {
-  const { given, previous } = await justRolled();
-  zero(given.files, given.last.path, 0, segmentBytes);
+  const { given, previous } = await writeLogIntoNewSegment();
+  zeroBytes(given.files, given.last.path, 0, segmentBytes);
   given.files.bytes(given.last.path)[1_000] = 1;
-  zero(given.files, previous.path, previous.to - 40, previous.to);
+  zeroBytes(given.files, previous.path, previous.to - 40, previous.to);
   await expectDamage(given.files, "a torn group and something in the next segment");
 });

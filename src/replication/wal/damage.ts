@@ -1,7 +1,7 @@
 /**
  * Thrown for any damage to the write-ahead log other than a torn tail. It may affect committed entries, so nothing is
  * repaired, and nothing on the disk is changed. The caller quarantines the log, and the replica recovers from its peers
- * (set-aside.ts). It must not simply continue with an empty log: it could then vote twice in a term, and form a
+ * (quarantine-log.ts). It must not simply continue with an empty log: it could then vote twice in a term, and form a
  * majority without the entries that it had acknowledged.
  */
 export class WalDamaged extends Error {

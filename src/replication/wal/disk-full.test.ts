@@ -10,7 +10,15 @@ import { logIndex, replicaId, term } from "../../lib/units.ts";
 import { diskFullError } from "./disk-full.ts";
 import { CrashFiles } from "./doubles/crash-files.ts";
 import { LogDirectory } from "./log-directory.ts";
-import { check, compact, entry, identity, LogModel, open, write } from "./model.test-support.ts";
+import {
+  assertLogMatchesModel,
+  compactLogAndModel,
+  entry,
+  LogModel,
+  openTestWal,
+  testIdentity,
+  writeToLogAndModel,
+} from "./model.test-support.ts";
 import { segmentName } from "./segment-format.ts";
 import { listSegments } from "./segments.ts";
 import type { WalOptions } from "./wal-types.ts";
@@ -24,14 +32,14 @@ const kib = 1024;
  * Opens a log, and records its `onRoom` calls in `told`. After a full disk, it retries only when the test calls
  * `again`.
  */
-async function openHeard(files: CrashFiles, more: Partial<WalOptions> = {}) {
+async function openWithManualRetry(files: CrashFiles, more: Partial<WalOptions> = {}) {
   const told: boolean[] = [];
   let waiting: (() => void) | undefined;
   const again = (): void => {
     assert.ok(waiting !== undefined, "it waits for room");
     waiting();
   };
-  const opened = await WriteAheadLog.open(new LogDirectory(dir, files), identity, {
+  const opened = await WriteAheadLog.open(new LogDirectory(dir, files), testIdentity, {
     segmentBytes,
     tailBytes: 1_000,
     onFatal: (error) => assert.fail(error),
@@ -55,7 +63,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 /** Waits until the count has not changed for many turns of the event loop. */
-async function quiet(count: () => number): Promise<void> {
+async function waitUntilCountSettles(count: () => number): Promise<void> {
   let last = -1;
   for (let still = 0; still < 20; still++) {
     if (count() !== last) still = 0;
@@ -64,23 +72,28 @@ async function quiet(count: () => number): Promise<void> {
   }
 }
 
-async function formatted(): Promise<CrashFiles> {
+async function formatNewDisk(): Promise<CrashFiles> {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes });
   return files;
 }
 
-const append = (model: LogModel, bytes: number) => ({ from: model.lastIndex + 1, count: 1, term: 3, bytes });
+const nextEntryWrite = (model: LogModel, bytes: number) => ({
+  from: model.lastIndex + 1,
+  count: 1,
+  term: 3,
+  bytes,
+});
 
 for (const tellsFree of [true, false]) {
   test(`on a full disk, the log refuses entries until space is freed, but still stores hundreds of votes${tellsFree ? "" : ", even if free space is not reported"}`, async () => {
-    const files = await formatted();
+    const files = await formatNewDisk();
     files.reportsFreeBytes = tellsFree;
     files.capacity = files.usedBytes + 40 * kib;
-    const { wal, told, again, waits } = await openHeard(files);
+    const { wal, told, again, waits } = await openWithManualRetry(files);
     const model = new LogModel();
     assert.equal(wal.hasRoom, true);
-    while (wal.hasRoom) await write(wal, model, append(model, 500));
+    while (wal.hasRoom) await writeToLogAndModel(wal, model, nextEntryWrite(model, 500));
     await until(waits);
     assert.deepEqual(told, [false]);
     assert.equal(
@@ -89,7 +102,7 @@ for (const tellsFree of [true, false]) {
       "what was half prepared is given back",
     );
     for (let i = 0; i < 300; i++) {
-      await write(wal, model, { from: 1, count: 0, term: 4 + i, bytes: 0, vote: 1 + (i % 3) });
+      await writeToLogAndModel(wal, model, { from: 1, count: 0, term: 4 + i, bytes: 0, vote: 1 + (i % 3) });
     }
     again();
     await until(waits);
@@ -99,10 +112,11 @@ for (const tellsFree of [true, false]) {
     await until(() => wal.hasRoom);
     await until(() => told.length === 2);
     assert.deepEqual(told, [false, true]);
-    while (wal.stats.segments < 3) await write(wal, model, { ...append(model, 5_000), term: 400 });
+    while (wal.stats.segments < 3)
+      await writeToLogAndModel(wal, model, { ...nextEntryWrite(model, 5_000), term: 400 });
     await wal.close();
-    const reopened = await open(files, dir, segmentBytes);
-    await check(reopened.wal, reopened.recovered, model);
+    const reopened = await openTestWal(files, dir, segmentBytes);
+    await assertLogMatchesModel(reopened.wal, reopened.recovered, model);
     await reopened.wal.close();
   });
 }
@@ -110,28 +124,30 @@ for (const tellsFree of [true, false]) {
 test("on a full disk, the log keeps accepting entries until its current segment has only the reserve and one maximum-size entry left", async () => {
   const files = new CrashFiles(seededRandom(1));
   const large = 64 * kib * kib;
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: large });
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: large });
   const model = new LogModel();
-  const first = await openHeard(files, { segmentBytes: large });
-  while (first.wal.stats.segments < 3) await write(first.wal, model, append(model, 2 * kib * kib));
+  const first = await openWithManualRetry(files, { segmentBytes: large });
+  while (first.wal.stats.segments < 3)
+    await writeToLogAndModel(first.wal, model, nextEntryWrite(model, 2 * kib * kib));
   await first.wal.close();
   files.capacity = files.usedBytes + 2 * kib * kib;
-  const { wal, told } = await openHeard(files, { segmentBytes: large });
+  const { wal, told } = await openWithManualRetry(files, { segmentBytes: large });
   const before = wal.stats.bytes;
-  while (wal.hasRoom) await write(wal, model, append(model, 2 * kib * kib));
+  while (wal.hasRoom) await writeToLogAndModel(wal, model, nextEntryWrite(model, 2 * kib * kib));
   const used = wal.stats.bytes - before + 2 * kib * kib;
   assert.ok(used > 36 * kib * kib && used <= 44 * kib * kib, `${used} bytes were used`);
   // Entries that were accepted before the disk was known to be full still fit, and so do votes.
-  await write(wal, model, append(model, 8 * kib * kib));
-  for (let i = 0; i < 20; i++) await write(wal, model, { from: 1, count: 0, term: 4 + i, bytes: 0, vote: 1 });
+  await writeToLogAndModel(wal, model, nextEntryWrite(model, 8 * kib * kib));
+  for (let i = 0; i < 20; i++)
+    await writeToLogAndModel(wal, model, { from: 1, count: 0, term: 4 + i, bytes: 0, vote: 1 });
   assert.deepEqual(told, [false]);
   await wal.close();
 });
 
 test("on a full disk, writes stay unacknowledged, and complete in order once space is freed", async () => {
-  const files = await formatted();
+  const files = await formatNewDisk();
   files.capacity = files.usedBytes + 40 * kib;
-  const { wal, again, waits } = await openHeard(files);
+  const { wal, again, waits } = await openWithManualRetry(files);
   const model = new LogModel();
   const done: number[] = [];
   for (let i = 1; i <= 40; i++) {
@@ -153,17 +169,17 @@ test("on a full disk, writes stay unacknowledged, and complete in order once spa
     Array.from({ length: 41 }, (_, i) => i + 1),
   );
   files.losePower();
-  const reopened = await open(files, dir, segmentBytes);
-  await check(reopened.wal, reopened.recovered, model);
+  const reopened = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(reopened.wal, reopened.recovered, model);
   await reopened.wal.close();
 });
 
 test("on a full disk, a write larger than a segment waits, and is dropped when the log is closed", async () => {
-  const files = await formatted();
+  const files = await formatNewDisk();
   files.capacity = files.usedBytes + 1_100 * kib;
-  const { wal, waits } = await openHeard(files);
+  const { wal, waits } = await openWithManualRetry(files);
   const model = new LogModel();
-  await write(wal, model, append(model, 100));
+  await writeToLogAndModel(wal, model, nextEntryWrite(model, 100));
   let done = false;
   wal.write({ entries: [entry(2, 1, 300 * kib)] }, () => {
     done = true;
@@ -171,21 +187,22 @@ test("on a full disk, a write larger than a segment waits, and is dropped when t
   await until(waits);
   await wal.close();
   assert.equal(done, false);
-  const reopened = await open(files, dir, segmentBytes);
-  await check(reopened.wal, reopened.recovered, model);
+  const reopened = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(reopened.wal, reopened.recovered, model);
   await reopened.wal.close();
 });
 
 test("a log on a full disk accepts entries again as soon as a compaction has freed space", async () => {
-  const files = await formatted();
+  const files = await formatNewDisk();
   const model = new LogModel();
-  const first = await openHeard(files);
-  while (first.wal.stats.segments < 5) await write(first.wal, model, append(model, 3_000));
+  const first = await openWithManualRetry(files);
+  while (first.wal.stats.segments < 5)
+    await writeToLogAndModel(first.wal, model, nextEntryWrite(model, 3_000));
   await first.wal.close();
   files.capacity = files.usedBytes + kib * kib + 10 * kib;
-  const { wal, told } = await openHeard(files);
-  while (wal.hasRoom) await write(wal, model, append(model, 3_000));
-  assert.ok((await compact(wal, model, model.lastIndex - 5)) !== undefined);
+  const { wal, told } = await openWithManualRetry(files);
+  while (wal.hasRoom) await writeToLogAndModel(wal, model, nextEntryWrite(model, 3_000));
+  assert.ok((await compactLogAndModel(wal, model, model.lastIndex - 5)) !== undefined);
   await until(() => wal.hasRoom);
   await until(() => told.length === 2);
   assert.deepEqual(told, [false, true]);
@@ -193,13 +210,13 @@ test("a log on a full disk accepts entries again as soon as a compaction has fre
 });
 
 test("if the disk is too full to write base.json, a compaction does nothing, and a log reset waits for space", async () => {
-  const files = await formatted();
+  const files = await formatNewDisk();
   const model = new LogModel();
-  const { wal, again, waits } = await openHeard(files);
-  while (wal.stats.segments < 3) await write(wal, model, append(model, 3_000));
+  const { wal, again, waits } = await openWithManualRetry(files);
+  while (wal.stats.segments < 3) await writeToLogAndModel(wal, model, nextEntryWrite(model, 3_000));
   await until(() => wal.hasRoom);
   files.capacity = files.usedBytes;
-  assert.equal(await compact(wal, model, model.lastIndex - 5), undefined);
+  assert.equal(await compactLogAndModel(wal, model, model.lastIndex - 5), undefined);
   assert.equal(wal.stats.firstIndex, 1);
   let done = false;
   const hardState = { term: term(9), votedFor: replicaId(1) };
@@ -214,25 +231,25 @@ test("if the disk is too full to write base.json, a compaction does nothing, and
   await resetting;
   model.reset(base, hardState);
   await wal.close();
-  const reopened = await open(files, dir, segmentBytes);
-  await check(reopened.wal, reopened.recovered, model);
+  const reopened = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(reopened.wal, reopened.recovered, model);
   await reopened.wal.close();
 });
 
 for (const code of ["ENOSPC", "EDQUOT"]) {
   test(`preallocating the next segment is retried if any of its file operations fails with ${code}`, async () => {
-    const files = await formatted();
+    const files = await formatNewDisk();
     const model = new LogModel();
-    const first = await open(files, dir, segmentBytes);
+    const first = await openTestWal(files, dir, segmentBytes);
     // Fill the segment far enough that the next one is preallocated as soon as the log is opened again.
-    await write(first.wal, model, append(model, 9_000));
+    await writeToLogAndModel(first.wal, model, nextEntryWrite(model, 9_000));
     await first.wal.close();
     const image = files.image();
     image.delete(join(dir, segmentName(2)));
     let hit = 0;
     for (let calls = 0; ; calls++) {
       files.restore(image);
-      const next = await openHeard(files);
+      const next = await openWithManualRetry(files);
       let made = 0;
       let failed = false;
       files.fault = () => {
@@ -242,17 +259,18 @@ for (const code of ["ENOSPC", "EDQUOT"]) {
       };
       const extended = Object.assign(new LogModel(), model);
       // Nothing else is being written, so every file operation belongs to preallocating the next segment.
-      await quiet(() => made);
+      await waitUntilCountSettles(() => made);
       if (failed) {
         await until(next.waits);
         hit++;
         next.again();
       }
       files.fault = () => undefined;
-      while (next.wal.stats.segments < 2) await write(next.wal, extended, append(extended, 7_000));
+      while (next.wal.stats.segments < 2)
+        await writeToLogAndModel(next.wal, extended, nextEntryWrite(extended, 7_000));
       await next.wal.close();
-      const reopened = await open(files, dir, segmentBytes);
-      await check(reopened.wal, reopened.recovered, extended);
+      const reopened = await openTestWal(files, dir, segmentBytes);
+      await assertLogMatchesModel(reopened.wal, reopened.recovered, extended);
       await reopened.wal.close();
       if (!failed) break;
     }
@@ -261,9 +279,9 @@ for (const code of ["ENOSPC", "EDQUOT"]) {
 }
 
 test("ENOSPC while writing into an already allocated segment is a fatal error", async () => {
-  const files = await formatted();
+  const files = await formatNewDisk();
   const heard = Promise.withResolvers<string>();
-  const { wal } = await openHeard(files, { onFatal: (error) => heard.resolve(error.code) });
+  const { wal } = await openWithManualRetry(files, { onFatal: (error) => heard.resolve(error.code) });
   files.fault = (called) => (called === "pwrite" ? diskFullError("injected") : undefined);
   wal.write({ entries: [entry(1, 1, 100)] }, () => assert.fail("it was not written"));
   assert.equal(await heard.promise, "storage");

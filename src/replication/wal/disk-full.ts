@@ -1,5 +1,5 @@
 /** Detects a full disk, and waits for free space. */
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 
 /** Schedules one later call of `again`. Returns a function that cancels the call. */
 export type RetryTimer = (again: () => void) => () => void;
@@ -13,7 +13,7 @@ const retryInOneSecond: RetryTimer = (again) => {
 
 /** Whether the error means that the disk or the user's quota is full. Only such errors are worth retrying. */
 export function isDiskFull(error: unknown): boolean {
-  const code = systemCode(error);
+  const code = systemErrorCode(error);
   return code === "ENOSPC" || code === "EDQUOT";
 }
 
@@ -22,13 +22,13 @@ export function diskFullError(message: string): Error {
 }
 
 export class DiskSpaceWaiter {
-  readonly #later: RetryTimer;
-  #waiting: ((again: boolean) => void)[] = [];
-  #cancel: (() => void) | undefined;
+  readonly #scheduleRetry: RetryTimer;
+  #waiters: ((again: boolean) => void)[] = [];
+  #cancelRetryTimer: (() => void) | undefined;
   #closed = false;
 
   constructor(later: RetryTimer = retryInOneSecond) {
-    this.#later = later;
+    this.#scheduleRetry = later;
   }
 
   /**
@@ -51,23 +51,23 @@ export class DiskSpaceWaiter {
   /** Resolves to true when it is worth trying again, and to false when the waiter was closed. */
   #wait(): Promise<boolean> {
     if (this.#closed) return Promise.resolve(false);
-    this.#cancel ??= this.#later(() => this.retryNow());
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    this.#cancelRetryTimer ??= this.#scheduleRetry(() => this.retryNow());
+    return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
   /** Makes all waiting operations retry immediately. Call this after freeing disk space. */
   retryNow(): void {
-    this.#wake(true);
+    this.#wakeWaiters(true);
   }
 
   close(): void {
     this.#closed = true;
-    this.#wake(false);
+    this.#wakeWaiters(false);
   }
 
-  #wake(again: boolean): void {
-    this.#cancel?.();
-    this.#cancel = undefined;
-    for (const resolve of this.#waiting.splice(0)) resolve(again);
+  #wakeWaiters(again: boolean): void {
+    this.#cancelRetryTimer?.();
+    this.#cancelRetryTimer = undefined;
+    for (const resolve of this.#waiters.splice(0)) resolve(again);
   }
 }

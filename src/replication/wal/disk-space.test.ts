@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskSpaceWaiter, diskFullError } from "./disk-full.ts";
 
-const soon = (again: () => void): (() => void) => {
+const retryImmediately = (again: () => void): (() => void) => {
   const timer = setImmediate(again);
   return () => clearImmediate(timer);
 };
@@ -13,13 +13,13 @@ test("DiskSpaceWaiter retries an operation that fails with a full disk until it 
   const act = async (): Promise<void> => {
     if (++tries < 3) throw diskFullError("no room");
   };
-  assert.equal(await new DiskSpaceWaiter(soon).retry(act, () => void waits++), true);
+  assert.equal(await new DiskSpaceWaiter(retryImmediately).retry(act, () => void waits++), true);
   assert.deepEqual([tries, waits], [3, 2]);
 });
 
 test("DiskSpaceWaiter does not retry an error other than a full disk", async () => {
   const broken = (): Promise<void> => Promise.reject(new Error("broken"));
-  await assert.rejects(new DiskSpaceWaiter(soon).retry(broken), /broken/);
+  await assert.rejects(new DiskSpaceWaiter(retryImmediately).retry(broken), /broken/);
 });
 
 test("closing a DiskSpaceWaiter makes waiting and later retries return false", async () => {

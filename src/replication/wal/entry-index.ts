@@ -8,7 +8,7 @@
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { GroupPosition } from "./scan.ts";
 
-const pointEveryBytes = 256 * 1024;
+const indexPointIntervalBytes = 256 * 1024;
 
 export interface IndexPoint {
   readonly first: LogIndex;
@@ -25,14 +25,14 @@ interface IndexRange {
 export class EntryIndex {
   #firstIndex: LogIndex;
   #points: IndexPoint[] = [];
-  #lastAdded: number;
-  #readable: number;
-  #truncations = 0;
+  #lastAddedIndex: number;
+  #lastReadableIndex: number;
+  #truncationCount = 0;
 
   constructor(firstIndex: LogIndex) {
     this.#firstIndex = firstIndex;
-    this.#lastAdded = firstIndex - 1;
-    this.#readable = firstIndex - 1;
+    this.#lastAddedIndex = firstIndex - 1;
+    this.#lastReadableIndex = firstIndex - 1;
   }
 
   get firstIndex(): LogIndex {
@@ -41,24 +41,24 @@ export class EntryIndex {
 
   /** The index of the last entry that was passed to `add`. */
   get lastAdded(): LogIndex {
-    return logIndex(this.#lastAdded);
+    return logIndex(this.#lastAddedIndex);
   }
 
   /** The highest index that can be read: entries up to here are on disk, and no queued write overwrites them. */
-  get readable(): LogIndex {
-    return logIndex(this.#readable);
+  get lastReadableIndex(): LogIndex {
+    return logIndex(this.#lastReadableIndex);
   }
 
   /** A counter that increases whenever readable entries become invalid, so that a read in progress can detect it. */
   get truncations(): number {
-    return this.#truncations;
+    return this.#truncationCount;
   }
 
   /** Marks the entries at the index `from` and later as invalid, before their replacements have been written. */
   truncate(from: LogIndex): void {
-    if (from > this.#readable) return;
-    this.#readable = from - 1;
-    this.#truncations++;
+    if (from > this.#lastReadableIndex) return;
+    this.#lastReadableIndex = from - 1;
+    this.#truncationCount++;
   }
 
   /**
@@ -66,7 +66,7 @@ export class EntryIndex {
    * earlier entries at `first` or later.
    */
   add(first: LogIndex, last: LogIndex, segment: number, place: GroupPosition): void {
-    if (first <= this.#lastAdded) {
+    if (first <= this.#lastAddedIndex) {
       this.truncate(first);
       while ((this.#points.at(-1)?.first ?? 0) >= first) this.#points.pop();
     }
@@ -74,33 +74,33 @@ export class EntryIndex {
     const near =
       before !== undefined &&
       before.segment === segment &&
-      first === this.#lastAdded + 1 &&
-      place.offset - before.place.offset < pointEveryBytes;
+      first === this.#lastAddedIndex + 1 &&
+      place.offset - before.place.offset < indexPointIntervalBytes;
     if (!near) this.#points.push({ first, segment, place });
-    this.#lastAdded = last;
-    this.#readable = last;
+    this.#lastAddedIndex = last;
+    this.#lastReadableIndex = last;
   }
 
   /**
    * Forgets the entries before the index `first`, and the segments before `segment`, after a compaction. Those segments
    * must contain no other valid entries.
    */
-  forget(first: LogIndex, segment: number): void {
+  forgetBefore(first: LogIndex, segment: number): void {
     this.#firstIndex = first;
     this.#points = this.#points.filter((point) => point.segment >= segment);
-    this.#readable = Math.max(this.#readable, first - 1);
+    this.#lastReadableIndex = Math.max(this.#lastReadableIndex, first - 1);
   }
 
   /** Remove all entries. The next one will be `first`. */
   clear(first: LogIndex): void {
     this.#firstIndex = first;
     this.#points = [];
-    this.#lastAdded = first - 1;
-    this.#readable = first - 1;
-    this.#truncations++;
+    this.#lastAddedIndex = first - 1;
+    this.#lastReadableIndex = first - 1;
+    this.#truncationCount++;
   }
 
-  get points(): number {
+  get pointCount(): number {
     return this.#points.length;
   }
 
@@ -110,13 +110,13 @@ export class EntryIndex {
    */
   find(index: LogIndex): IndexRange | undefined {
     // Search backwards, because most reads are near the end of the log.
-    return this.at(this.#points.findLastIndex(({ first }) => first <= index));
+    return this.rangeAtPoint(this.#points.findLastIndex(({ first }) => first <= index));
   }
 
-  at(number: number): IndexRange | undefined {
+  rangeAtPoint(number: number): IndexRange | undefined {
     const point = this.#points[number];
     if (point === undefined) return undefined;
     const next = this.#points[number + 1]?.first ?? Number.POSITIVE_INFINITY;
-    return { point, last: logIndex(Math.min(this.#readable, next - 1)) };
+    return { point, last: logIndex(Math.min(this.#lastReadableIndex, next - 1)) };
   }
 }

@@ -4,28 +4,34 @@ import { seededRandom } from "../../lib/random.ts";
 import { readBase } from "./base-record.ts";
 import { CrashFiles } from "./doubles/crash-files.ts";
 import { LogDirectory } from "./log-directory.ts";
-import { check, identity, LogModel, open, write } from "./model.test-support.ts";
+import {
+  assertLogMatchesModel,
+  LogModel,
+  openTestWal,
+  testIdentity,
+  writeToLogAndModel,
+} from "./model.test-support.ts";
 import { listSegments } from "./segments.ts";
 import { WriteAheadLog } from "./write-ahead-log.ts";
 
 export const dir = "/wal";
 export const segmentBytes = 2_048;
 
-interface Fixture {
+interface WrittenLog {
   readonly files: CrashFiles;
   readonly image: Map<string, Uint8Array>;
   readonly model: LogModel;
 }
 
 /** Writes a log of several segments, in which some entries were overwritten and the vote has changed. */
-export async function fixture(seed: number, groups = 30): Promise<Fixture> {
+export async function writeMultiSegmentLog(seed: number, groups = 30): Promise<WrittenLog> {
   const files = new CrashFiles(seededRandom(seed));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
-  const { wal } = await open(files, dir, segmentBytes);
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes });
+  const { wal } = await openTestWal(files, dir, segmentBytes);
   const model = new LogModel();
   for (let i = 0; i < groups; i++) {
-    await write(wal, model, {
-      from: model.place(i % 7 === 6 ? 4 : 0),
+    await writeToLogAndModel(wal, model, {
+      from: model.overwriteStartIndex(i % 7 === 6 ? 4 : 0),
       count: 3,
       term: 1 + (i >> 2),
       bytes: 80,
@@ -36,7 +42,7 @@ export async function fixture(seed: number, groups = 30): Promise<Fixture> {
   return { files, image: files.image(), model };
 }
 
-export const copyOf = (model: LogModel): LogModel => Object.assign(new LogModel(), model);
+export const copyModel = (model: LogModel): LogModel => Object.assign(new LogModel(), model);
 
 /**
  * Runs `act`, with a crash scheduled after `calls` more file operations. Returns whether `act` completed before the
@@ -57,12 +63,12 @@ export async function completesBeforeCrash(
  * Asserts that the log, reopened after a crash, matches one of `models`, and that a further write survives a power
  * failure. Returns the matching model.
  */
-export async function expectOneOf(
+export async function expectLogMatchesOneOf(
   files: CrashFiles,
   models: readonly LogModel[],
   what: string,
 ): Promise<LogModel> {
-  const first = await open(files, dir, segmentBytes);
+  const first = await openTestWal(files, dir, segmentBytes);
   const of = (model: LogModel) =>
     model.lastIndex === first.recovered.lastIndex &&
     model.base.index <= first.recovered.base.index &&
@@ -70,18 +76,24 @@ export async function expectOneOf(
     model.hardState.term === first.recovered.hardState.term;
   const found = models.find(of);
   assert.ok(found !== undefined, `${what}: it is one of those it may be`);
-  await check(first.wal, first.recovered, found);
+  await assertLogMatchesModel(first.wal, first.recovered, found);
   const { segment } = await readBase(new LogDirectory(dir, files));
   assert.equal(
     (await listSegments(new LogDirectory(dir, files)))[0],
     segment,
     `${what}: no other segment is left`,
   );
-  const model = copyOf(found);
-  await write(first.wal, model, { from: model.lastIndex + 1, count: 2, term: 90, bytes: 700, vote: 3 });
+  const model = copyModel(found);
+  await writeToLogAndModel(first.wal, model, {
+    from: model.lastIndex + 1,
+    count: 2,
+    term: 90,
+    bytes: 700,
+    vote: 3,
+  });
   files.losePower();
-  const second = await open(files, dir, segmentBytes);
-  await check(second.wal, second.recovered, model);
+  const second = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(second.wal, second.recovered, model);
   await second.wal.close();
   return found;
 }

@@ -66,7 +66,7 @@ export async function clearRecovering(directory: LogDirectory): Promise<void> {
 }
 
 /** Returns the name of the first segment file that contains written data, or `undefined` if all are empty. */
-export async function segmentWithGroups(directory: LogDirectory): Promise<string | undefined> {
+export async function findSegmentWithData(directory: LogDirectory): Promise<string | undefined> {
   for (const name of (await listSegments(directory)).map(segmentName)) {
     const { usedTo } = await directory.withFile(name, async (file) =>
       inspectTail(file, await file.size(), segmentHeaderBytes, 0, 0),
@@ -78,7 +78,7 @@ export async function segmentWithGroups(directory: LogDirectory): Promise<string
 
 /** Removes the files that an interrupted formatting left behind. Throws instead if a segment contains written data. */
 async function removeLeftovers(directory: LogDirectory): Promise<void> {
-  const segment = await segmentWithGroups(directory);
+  const segment = await findSegmentWithData(directory);
   if (segment !== undefined) {
     throw new OperatingFailure(
       "wrong-data",

@@ -12,50 +12,53 @@ import { type WalWrite, walLimits } from "./wal-types.ts";
 export class GroupQueue {
   /** The term and vote as of the newest write. */
   #hardState: HardState;
-  readonly #waiting: Group[] = [];
-  readonly #spares: Group[] = [];
-  #bytes = 0;
-  #resets = 0;
+  readonly #waitingGroups: Group[] = [];
+  readonly #spareGroups: Group[] = [];
+  #queuedBytes = 0;
+  #pendingResetCount = 0;
 
   constructor(hardState: HardState) {
     this.#hardState = hardState;
   }
 
   get waiting(): readonly Group[] {
-    return this.#waiting;
+    return this.#waitingGroups;
   }
 
   get bytes(): number {
-    return this.#bytes;
+    return this.#queuedBytes;
   }
 
   /** The number of log resets that are still queued or being written. */
-  get resets(): number {
-    return this.#resets;
+  get pendingResetCount(): number {
+    return this.#pendingResetCount;
   }
 
   add(write: WalWrite, done: () => void): void {
     const first = write.entries[0]?.index;
     const group =
       write.hardState === undefined
-        ? this.#groupFor(first)
-        : this.#groupBehindHardState(write.hardState, first !== undefined);
+        ? this.#groupForEntries(first)
+        : this.#queueHardStateTwice(write.hardState, first !== undefined);
     // After a crash, the last group on disk may be cut off as torn. A membership entry must not be lost that way, so
     // its write is reported as done only after a further group has followed it.
     const members = write.entries.findLastIndex(({ kind }) => kind === "membership") + 1;
-    if (members === 0) this.#fill(group, write.entries, done);
+    if (members === 0) this.#addToGroup(group, write.entries, done);
     else {
-      this.#fill(group, write.entries.slice(0, members), undefined);
+      this.#addToGroup(group, write.entries.slice(0, members), undefined);
       group.closed = true;
-      this.#fill(this.#newGroup(), write.entries.slice(members), done);
+      this.#addToGroup(this.#queueNewGroup(), write.entries.slice(members), done);
     }
-    assert(this.#bytes <= walLimits.waitingBytes, "the bytes that wait to be written are within their limit");
+    assert(
+      this.#queuedBytes <= walLimits.waitingBytes,
+      "the bytes that wait to be written are within their limit",
+    );
   }
 
-  #fill(group: Group, entries: WalWrite["entries"], done: (() => void) | undefined): void {
-    this.#bytes -= group.length;
+  #addToGroup(group: Group, entries: WalWrite["entries"], done: (() => void) | undefined): void {
+    this.#queuedBytes -= group.length;
     group.add(entries, done);
-    this.#bytes += group.length;
+    this.#queuedBytes += group.length;
     group.hardState = this.#hardState;
   }
 
@@ -64,24 +67,24 @@ export class GroupQueue {
    * and calls `done` when it is durable.
    */
   addReset(base: ResetBase, hardState: HardState, done: () => void): void {
-    const group = this.#groupBehindHardState(hardState, false);
+    const group = this.#queueHardStateTwice(hardState, false);
     group.base = base;
-    group.done.push(done);
-    this.#resets++;
+    group.doneCallbacks.push(done);
+    this.#pendingResetCount++;
   }
 
   /** Removes the oldest group from the queue, to write it. Pass it to `recycle` afterwards. */
   shift(): Group | undefined {
-    const group = this.#waiting.shift();
-    if (group !== undefined) this.#bytes -= group.length;
+    const group = this.#waitingGroups.shift();
+    if (group !== undefined) this.#queuedBytes -= group.length;
     return group;
   }
 
   recycle(group: Group): void {
-    if (group.base !== undefined) this.#resets--;
+    if (group.base !== undefined) this.#pendingResetCount--;
     group.reset();
-    if (this.#spares.length < walLimits.spareGroups && group.capacity <= walLimits.spareGroupBytes) {
-      this.#spares.push(group);
+    if (this.#spareGroups.length < walLimits.spareGroups && group.capacity <= walLimits.spareGroupBytes) {
+      this.#spareGroups.push(group);
     }
   }
 
@@ -90,32 +93,33 @@ export class GroupQueue {
    * should be added. After a crash, the last group may be cut off as torn. A replica can recover an entry that it lost
    * that way. But if it lost its vote, it could vote twice in a term, which nothing could repair.
    */
-  #groupBehindHardState(hardState: HardState, entries: boolean): Group {
+  #queueHardStateTwice(hardState: HardState, entries: boolean): Group {
     this.#hardState = hardState;
-    const first = this.#newGroup();
+    const first = this.#queueNewGroup();
     first.hardState = hardState;
     first.closed = true;
-    const second = this.#newGroup();
+    const second = this.#queueNewGroup();
     second.hardState = hardState;
     second.closed = true;
-    return entries ? this.#newGroup() : second;
+    return entries ? this.#queueNewGroup() : second;
   }
 
   /**
    * Returns the group to which entries starting at the index `first` should be added. That is the newest group, unless
    * it is closed or full, or the entries would not be consecutive in it.
    */
-  #groupFor(first: LogIndex | undefined): Group {
-    const last = this.#waiting.at(-1);
-    const continues = last !== undefined && (first === undefined || last.entries === 0 || last.end === first);
+  #groupForEntries(first: LogIndex | undefined): Group {
+    const last = this.#waitingGroups.at(-1);
+    const continues =
+      last !== undefined && (first === undefined || last.entries === 0 || last.endIndex === first);
     if (last !== undefined && !last.closed && continues && last.length < walLimits.groupBytes) return last;
-    return this.#newGroup();
+    return this.#queueNewGroup();
   }
 
-  #newGroup(): Group {
-    const group = this.#spares.pop() ?? new Group();
-    this.#bytes += group.length;
-    this.#waiting.push(group);
+  #queueNewGroup(): Group {
+    const group = this.#spareGroups.pop() ?? new Group();
+    this.#queuedBytes += group.length;
+    this.#waitingGroups.push(group);
     return group;
   }
 }

@@ -26,24 +26,24 @@ export interface GroupEvents {
 
 export class GroupWriter {
   /** The latency of each group's durable write. */
-  readonly durations = new DurationHistogram();
+  readonly writeDurations = new DurationHistogram();
   readonly #directory: LogDirectory;
   readonly #identity: WalIdentity;
-  readonly #seed: number;
+  readonly #checksumSeed: number;
   readonly #queue: GroupQueue;
-  readonly #supply: SegmentSupply;
-  readonly #space: DiskSpaceWaiter;
+  readonly #segmentSupply: SegmentSupply;
+  readonly #diskSpaceWaiter: DiskSpaceWaiter;
   readonly #events: GroupEvents;
 
   #segment: Segment;
   /** The offset, sequence number and chained checksum with which the next group will be written. */
-  #next: GroupPosition;
-  #inProgress: Group | undefined;
+  #nextPosition: GroupPosition;
+  #groupBeingWritten: Group | undefined;
   /** The running write loop. It is set from the moment that a write is scheduled until the queue is empty. */
-  #running: Promise<void> | undefined;
-  readonly #failure: PromiseWithResolvers<void> = Promise.withResolvers();
+  #writeLoop: Promise<void> | undefined;
+  readonly #whenFailed: PromiseWithResolvers<void> = Promise.withResolvers();
   #failed = false;
-  #syncs = 0;
+  #syncCount = 0;
 
   constructor(
     directory: LogDirectory,
@@ -57,16 +57,16 @@ export class GroupWriter {
   ) {
     this.#directory = directory;
     this.#identity = identity;
-    this.#seed = checksumSeedOf(identity);
+    this.#checksumSeed = checksumSeedOf(identity);
     this.#segment = segment;
-    this.#next = next;
+    this.#nextPosition = next;
     this.#queue = queue;
-    this.#space = space;
+    this.#diskSpaceWaiter = space;
     this.#events = events;
-    this.#supply = new SegmentSupply(directory, segmentBytes, space, this.fail, () =>
+    this.#segmentSupply = new SegmentSupply(directory, segmentBytes, space, this.fail, () =>
       events.spaceMayHaveChanged(),
     );
-    this.#prepareNext();
+    this.#prepareNextSegment();
   }
 
   /** The number of the segment file that is being written. */
@@ -76,16 +76,16 @@ export class GroupWriter {
 
   /** The file name and offset at which the next group will be written. */
   get end(): { readonly segment: string; readonly offset: number } {
-    return { segment: segmentName(this.#segment.number), offset: this.#next.offset };
+    return { segment: segmentName(this.#segment.number), offset: this.#nextPosition.offset };
   }
 
   /** The sequence number of the next group. */
   get sequence(): number {
-    return this.#next.sequence;
+    return this.#nextPosition.sequence;
   }
 
   get syncs(): number {
-    return this.#syncs;
+    return this.#syncCount;
   }
 
   /**
@@ -93,7 +93,7 @@ export class GroupWriter {
    * the current one has little space left.
    */
   get hasRoom(): boolean {
-    if (!this.#supply.full) return true;
+    if (!this.#segmentSupply.full) return true;
     const reserve = Math.max(this.#segment.bytes * walLimits.reservePart, walLimits.reserveBytesMin);
     return this.#bytesLeft >= reserve + walLimits.largestWriteBytes;
   }
@@ -102,31 +102,36 @@ export class GroupWriter {
    * Whether `bytes` of entries can still be queued from the reserve when `hasRoom` is false, while leaving enough space
    * for terms and votes.
    */
-  fits(bytes: number): boolean {
-    return !this.#supply.full || this.#bytesLeft >= bytes + walLimits.votesBytes;
+  fitsInReserve(bytes: number): boolean {
+    return !this.#segmentSupply.full || this.#bytesLeft >= bytes + walLimits.votesBytes;
   }
 
   get #bytesLeft(): number {
-    return this.#segment.bytes - this.#next.offset - (this.#inProgress?.length ?? 0) - this.#queue.bytes;
+    return (
+      this.#segment.bytes -
+      this.#nextPosition.offset -
+      (this.#groupBeingWritten?.length ?? 0) -
+      this.#queue.bytes
+    );
   }
 
   /**
    * Starts writing the queued groups in a microtask, unless a write is already in progress. Call this after queueing.
    */
   schedule(): void {
-    if (this.#supply.full) this.#events.spaceMayHaveChanged();
-    this.#running ??= Promise.resolve().then(() => this.#run());
+    if (this.#segmentSupply.full) this.#events.spaceMayHaveChanged();
+    this.#writeLoop ??= Promise.resolve().then(() => this.#writeQueuedGroups());
   }
 
   /** Waits until all queued groups that fit on the disk are written. The caller must queue nothing afterwards. */
   async finish(): Promise<void> {
-    this.#space.close();
-    await Promise.race([this.#running, this.#failure.promise]);
+    this.#diskSpaceWaiter.close();
+    await Promise.race([this.#writeLoop, this.#whenFailed.promise]);
   }
 
   /** Closes the files. Call it after `finish`. */
   async close(): Promise<void> {
-    await this.#supply.close();
+    await this.#segmentSupply.close();
     // After a failure the process is about to exit, and the file may already be closed.
     await this.#segment.file.close().catch(this.fail);
   }
@@ -135,7 +140,7 @@ export class GroupWriter {
   readonly fail = (error: Error): void => {
     if (this.#failed) return;
     this.#failed = true;
-    this.#failure.resolve();
+    this.#whenFailed.resolve();
     this.#events.failed(
       new OperatingFailure(
         "storage",
@@ -147,15 +152,15 @@ export class GroupWriter {
   };
 
   /** Write groups until none is waiting. */
-  async #run(): Promise<void> {
+  async #writeQueuedGroups(): Promise<void> {
     try {
       for (let writing = this.#writeNext(); writing !== undefined; ) {
         const group = await writing;
         if (group === undefined) return;
         // Begin to write the next group before reporting this one, so that the disk is not idle.
         writing = this.#writeNext();
-        if (writing === undefined) this.#running = undefined;
-        for (const done of group.done) done();
+        if (writing === undefined) this.#writeLoop = undefined;
+        for (const done of group.doneCallbacks) done();
         this.#queue.recycle(group);
       }
     } catch (error) {
@@ -164,40 +169,43 @@ export class GroupWriter {
   }
 
   #writeNext(): Promise<Group | undefined> | undefined {
-    this.#inProgress = this.#queue.shift();
-    return this.#inProgress && this.#write(this.#inProgress);
+    this.#groupBeingWritten = this.#queue.shift();
+    return this.#groupBeingWritten && this.#write(this.#groupBeingWritten);
   }
 
   /** Resolves when the group is durable. Resolves to `undefined` if the log has failed, or was closed on a full disk. */
   async #write(group: Group): Promise<Group | undefined> {
-    const from = this.#next;
-    const chain = group.seal(from, this.#seed);
+    const from = this.#nextPosition;
+    const chain = group.seal(from, this.#checksumSeed);
     const isFirst = from.offset + group.length > this.#segment.bytes;
     if (isFirst) {
       // The group does not fit, so switch to the next segment. That one is usually preallocated long before, and large
       // enough.
-      const next = await this.#supply.take(this.#segment.number + 1, segmentHeaderBytes + group.length);
+      const next = await this.#segmentSupply.take(
+        this.#segment.number + 1,
+        segmentHeaderBytes + group.length,
+      );
       if (next === undefined) return undefined;
       await this.#segment.file.close();
       this.#segment = next;
-      this.#next = { ...from, offset: segmentHeaderBytes };
+      this.#nextPosition = { ...from, offset: segmentHeaderBytes };
     }
-    const place = this.#next;
+    const place = this.#nextPosition;
     const { file, number } = this.#segment;
-    const bytes = group.image(isFirst ? { identity: this.#identity, number, from } : undefined);
+    const bytes = group.bytesToWrite(isFirst ? { identity: this.#identity, number, from } : undefined);
     const begunMs = performance.now();
     await file.writeThrough(bytes, isFirst ? 0 : place.offset);
     if (this.#failed) return undefined;
-    this.durations.add(performance.now() - begunMs);
-    this.#syncs++;
-    this.#next = { offset: place.offset + group.length, sequence: place.sequence + 1, chain };
-    this.#prepareNext();
+    this.writeDurations.add(performance.now() - begunMs);
+    this.#syncCount++;
+    this.#nextPosition = { offset: place.offset + group.length, sequence: place.sequence + 1, chain };
+    this.#prepareNextSegment();
     const isComplete = this.#events.durable(group, number, place);
     return isComplete === undefined || ((await isComplete) && !this.#failed) ? group : undefined;
   }
 
-  #prepareNext(): void {
-    if (this.#next.offset > this.#segment.bytes * walLimits.prepareNextAt)
-      this.#supply.prepare(this.#segment.number + 1);
+  #prepareNextSegment(): void {
+    if (this.#nextPosition.offset > this.#segment.bytes * walLimits.prepareNextAt)
+      this.#segmentSupply.prepare(this.#segment.number + 1);
   }
 }

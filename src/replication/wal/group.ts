@@ -13,7 +13,7 @@ import {
   type ChainPoint,
   entryHeaderBytes,
   groupAlignment,
-  groupField,
+  groupFieldOffsets,
   groupHeaderBytes,
   groupMagic,
   membershipBit,
@@ -24,14 +24,14 @@ import {
 } from "./segment-format.ts";
 
 const groupStartOffset = segmentHeaderBytes;
-const initialBytes = 64 * 1024;
+const initialBufferBytes = 64 * 1024;
 
 export class Group {
-  #bytes = new Uint8Array(initialBytes);
+  #bytes = new Uint8Array(initialBufferBytes);
   #view = new DataView(this.#bytes.buffer);
   #length = groupStartOffset + groupHeaderBytes;
   /** The index of the group's first entry. It is meaningless while `entries` is 0. */
-  first: LogIndex = logIndex(0);
+  firstIndex: LogIndex = logIndex(0);
   entries = 0;
   /** Set when no more writes may be added. */
   closed = false;
@@ -42,7 +42,7 @@ export class Group {
   /** The term and vote as of the last write that was added. */
   hardState: HardState = { term: term(0), votedFor: undefined };
   /** The callbacks of the group's writes, which are called in order when the group is durable. */
-  readonly done: (() => void)[] = [];
+  readonly doneCallbacks: (() => void)[] = [];
 
   /** The size of the group on disk, without a segment header. */
   get length(): number {
@@ -55,22 +55,25 @@ export class Group {
   }
 
   /** The index after the last entry. */
-  get end(): LogIndex {
-    return logIndex(this.first + this.entries);
+  get endIndex(): LogIndex {
+    return logIndex(this.firstIndex + this.entries);
   }
 
   /** `done` is called when the group is durable. */
   add(entries: readonly Entry[], done?: () => void): void {
-    if (done !== undefined) this.done.push(done);
+    if (done !== undefined) this.doneCallbacks.push(done);
     const head = entries[0];
     if (head === undefined) return;
-    if (this.entries === 0) this.first = head.index;
+    if (this.entries === 0) this.firstIndex = head.index;
     let needed = 0;
     for (const entry of entries) needed += entryHeaderBytes + entry.payload.length;
     this.#reserve(needed);
     let at = this.#length;
     for (const entry of entries) {
-      assert(entry.index === this.first + this.entries, "the entries of a write have consecutive indexes");
+      assert(
+        entry.index === this.firstIndex + this.entries,
+        "the entries of a write have consecutive indexes",
+      );
       const membership = entry.kind === "membership" ? membershipBit : 0;
       this.#view.setUint32(at, entry.payload.length + membership, true);
       writeUint64(this.#view, at + 4, entry.term);
@@ -92,29 +95,37 @@ export class Group {
     this.#bytes.fill(0, this.#length, padded);
     this.#length = padded;
     const view = this.#view;
-    view.setUint32(groupStartOffset + groupField.magic, groupMagic, true);
-    view.setUint32(groupStartOffset + groupField.length, padded - groupStartOffset - groupHeaderBytes, true);
-    writeUint64(view, groupStartOffset + groupField.sequence, from.sequence);
-    writeUint64(view, groupStartOffset + groupField.firstIndex, this.entries === 0 ? 0 : this.first);
-    view.setUint32(groupStartOffset + groupField.entries, this.entries, true);
+    view.setUint32(groupStartOffset + groupFieldOffsets.magic, groupMagic, true);
     view.setUint32(
-      groupStartOffset + groupField.votedFor,
+      groupStartOffset + groupFieldOffsets.length,
+      padded - groupStartOffset - groupHeaderBytes,
+      true,
+    );
+    writeUint64(view, groupStartOffset + groupFieldOffsets.sequence, from.sequence);
+    writeUint64(
+      view,
+      groupStartOffset + groupFieldOffsets.firstIndex,
+      this.entries === 0 ? 0 : this.firstIndex,
+    );
+    view.setUint32(groupStartOffset + groupFieldOffsets.entries, this.entries, true);
+    view.setUint32(
+      groupStartOffset + groupFieldOffsets.votedFor,
       hardState.votedFor === undefined ? 0 : hardState.votedFor + 1,
       true,
     );
-    writeUint64(view, groupStartOffset + groupField.term, hardState.term);
+    writeUint64(view, groupStartOffset + groupFieldOffsets.term, hardState.term);
     const self = crc32(
-      this.#bytes.subarray(groupStartOffset + groupField.magic, groupStartOffset + groupHeaderBytes),
+      this.#bytes.subarray(groupStartOffset + groupFieldOffsets.magic, groupStartOffset + groupHeaderBytes),
       seed,
     );
-    view.setUint32(groupStartOffset + groupField.self, self, true);
-    const chain = crc32(this.#bytes.subarray(groupStartOffset + groupField.self, padded), from.chain);
-    view.setUint32(groupStartOffset + groupField.chain, chain, true);
+    view.setUint32(groupStartOffset + groupFieldOffsets.self, self, true);
+    const chain = crc32(this.#bytes.subarray(groupStartOffset + groupFieldOffsets.self, padded), from.chain);
+    view.setUint32(groupStartOffset + groupFieldOffsets.chain, chain, true);
     return chain;
   }
 
   /** The bytes to write, including the segment header if the group is the first of its segment. */
-  image(
+  bytesToWrite(
     segment:
       | { readonly identity: WalIdentity; readonly number: number; readonly from: ChainPoint }
       | undefined,
@@ -130,7 +141,7 @@ export class Group {
     this.entries = 0;
     this.closed = false;
     this.base = undefined;
-    this.done.length = 0;
+    this.doneCallbacks.length = 0;
   }
 
   #reserve(more: number): void {

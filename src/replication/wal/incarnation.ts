@@ -18,7 +18,7 @@ const incarnationFileName = "incarnation";
 const incarnationsPerMs = 1_000;
 
 /** Reads the incarnation number of the previous start. Throws `WalDamaged` if it is missing or corrupt. */
-async function lastIncarnation(directory: LogDirectory): Promise<number> {
+async function readLastIncarnation(directory: LogDirectory): Promise<number> {
   const record = (await readRecord(directory, incarnationFileName)) as
     | { readonly incarnation: unknown }
     | undefined;
@@ -39,7 +39,7 @@ export async function initializeIncarnation(directory: LogDirectory): Promise<vo
  * missing or corrupt, because peers would ignore a replica that counts from 1 again.
  */
 export async function nextIncarnation(directory: LogDirectory): Promise<number> {
-  const last = await lastIncarnation(directory);
+  const last = await readLastIncarnation(directory);
   await writeRecord(directory, incarnationFileName, { incarnation: last + 1 });
   return last + 1;
 }
@@ -90,13 +90,13 @@ export async function skipPastIncarnation(
 }
 
 /** Returns the highest readable incarnation number in these log directories, or 0 if there is none. */
-export async function highestIncarnation(directories: readonly LogDirectory[]): Promise<number> {
-  const numbers = await Promise.all(directories.map(lastIncarnationOr0));
+export async function findHighestIncarnation(directories: readonly LogDirectory[]): Promise<number> {
+  const numbers = await Promise.all(directories.map(readLastIncarnationOrZero));
   return Math.max(0, ...numbers);
 }
 
-async function lastIncarnationOr0(directory: LogDirectory): Promise<number> {
-  return await lastIncarnation(directory).catch((error: unknown) => {
+async function readLastIncarnationOrZero(directory: LogDirectory): Promise<number> {
+  return await readLastIncarnation(directory).catch((error: unknown) => {
     if (error instanceof WalDamaged) return 0;
     throw error;
   });
@@ -116,7 +116,7 @@ export async function seedIncarnation(
   wallClockMs: number,
   random: Random,
 ): Promise<void> {
-  const last = Math.max(known, await lastIncarnationOr0(directory));
+  const last = Math.max(known, await readLastIncarnationOrZero(directory));
   const now = incarnationAtTime(wallClockMs, random);
   if (now <= last) await skipPastIncarnation(directory, last, random);
   else await writeRecord(directory, incarnationFileName, { incarnation: now - 1 });

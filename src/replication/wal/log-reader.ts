@@ -8,7 +8,7 @@
  * written between the passes are ignored. Invalid data is not reported: only a start of the replica
  * (recover.ts) distinguishes a torn tail from damage.
  */
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 import { logIndex } from "../../lib/units.ts";
 import type { EntryId } from "../log/port.ts";
 import type { Entry } from "../raft/message.ts";
@@ -31,10 +31,10 @@ interface OpenLog {
   readonly segments: { readonly number: number; readonly file: WalFile }[];
 }
 
-type SkippedLog = OpenLog & { readonly skippedThrough: number };
+type LogSuffix = OpenLog & { readonly skippedThrough: number };
 
 /** Opens all segment files of the log. Returns `undefined` if a concurrent compaction has deleted one. */
-async function openOnce(directory: LogDirectory): Promise<OpenLog | undefined> {
+async function tryOpenSegments(directory: LogDirectory): Promise<OpenLog | undefined> {
   const log: OpenLog = { base: await readBase(directory), segments: [] };
   const numbers = (await listSegments(directory)).filter((number) => number >= log.base.segment);
   if (numbers[0] !== log.base.segment) return undefined;
@@ -43,7 +43,7 @@ async function openOnce(directory: LogDirectory): Promise<OpenLog | undefined> {
       log.segments.push({ number, file: await directory.open(segmentName(number)) });
   } catch (error) {
     await closeLog(log);
-    if (systemCode(error) !== "ENOENT") throw error;
+    if (systemErrorCode(error) !== "ENOENT") throw error;
     return undefined;
   }
   return log;
@@ -51,7 +51,7 @@ async function openOnce(directory: LogDirectory): Promise<OpenLog | undefined> {
 
 async function openLog(directory: LogDirectory): Promise<OpenLog> {
   for (let i = 0; i < openAttemptsMax; i++) {
-    const log = await openOnce(directory);
+    const log = await tryOpenSegments(directory);
     if (log !== undefined) return log;
   }
   const { segment } = await readBase(directory);
@@ -66,7 +66,7 @@ async function closeLog(log: OpenLog): Promise<void> {
  * Calls `each` with every valid group (batch of records) in the segments, in order, until it returns false or the chain
  * of checksums ends.
  */
-async function scanChain(
+async function scanAllGroups(
   log: OpenLog,
   identity: WalIdentity,
   each: (group: ScannedGroup) => boolean,
@@ -91,11 +91,11 @@ async function scanChain(
 }
 
 /** Returns the log without those leading segments that contain only entries before the index `from`. */
-async function skipSegments(log: OpenLog, identity: WalIdentity, from: number): Promise<SkippedLog> {
+async function skipSegments(log: OpenLog, identity: WalIdentity, from: number): Promise<LogSuffix> {
   for (let i = log.segments.length - 1; i > 0 && from > log.base.index; i--) {
     const rest = { ...log, segments: log.segments.slice(i) };
     let first: number | undefined;
-    await scanChain(rest, identity, ({ firstIndex, entries, place }) => {
+    await scanAllGroups(rest, identity, ({ firstIndex, entries, place }) => {
       if (entries > 0 && place.sequence >= log.base.sequence) first = firstIndex;
       return first === undefined;
     });
@@ -108,10 +108,10 @@ async function skipSegments(log: OpenLog, identity: WalIdentity, from: number): 
  * For each group (batch of records), in order: the index of its last entry that no later group has overwritten. A value
  * below the group's first index means that there is none.
  */
-async function lastValidIndexPerGroup(log: SkippedLog, identity: WalIdentity): Promise<readonly number[]> {
+async function lastValidIndexPerGroup(log: LogSuffix, identity: WalIdentity): Promise<readonly number[]> {
   const groups: (readonly [first: number, last: number] | undefined)[] = [];
   let last = log.skippedThrough;
-  await scanChain(log, identity, ({ firstIndex, entries, place }) => {
+  await scanAllGroups(log, identity, ({ firstIndex, entries, place }) => {
     const counts = entries > 0 && place.sequence >= log.base.sequence;
     // If this group does not continue the previous one, the log was reset while it was being read. What follows belongs
     // to another log.
@@ -146,7 +146,7 @@ export async function readLog(
     const log = await skipSegments(whole, identity, from);
     const lasts = await lastValidIndexPerGroup(log, identity);
     let at = 0;
-    await scanChain(log, identity, (group) => {
+    await scanAllGroups(log, identity, (group) => {
       const last = lasts[at++];
       if (last === undefined) return false;
       const first = Math.max(from, group.firstIndex);

@@ -10,42 +10,42 @@ import { bootstrapMembership, encodeMembership, type Membership } from "../raft/
 import type { Entry } from "../raft/message.ts";
 import { CrashFiles } from "./doubles/crash-files.ts";
 import { LogDirectory } from "./log-directory.ts";
-import { entry, identity, open } from "./model.test-support.ts";
+import { entry, openTestWal, testIdentity } from "./model.test-support.ts";
 import { WriteAheadLog } from "./write-ahead-log.ts";
 
 const dir = "/replica/log";
 const segmentBytes = 4 * 1024;
 let files: CrashFiles;
 
-function members(...ids: number[]): Membership {
+function membershipOf(...ids: number[]): Membership {
   return bootstrapMembership(ids.map(replicaId));
 }
 
-function says(index: number, who: Membership): Entry {
+function membershipEntry(index: number, who: Membership): Entry {
   return { index: logIndex(index), term: term(1), kind: "membership", payload: encodeMembership(who) };
 }
 
-async function write(wal: WriteAheadLog, entries: readonly Entry[]): Promise<void> {
+async function writeEntries(wal: WriteAheadLog, entries: readonly Entry[]): Promise<void> {
   await new Promise<void>((resolve) => wal.write({ entries }, resolve));
 }
 
 beforeEach(async () => {
   files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, {
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, {
     segmentBytes,
-    members: members(1, 2, 3),
+    members: membershipOf(1, 2, 3),
   });
 });
 
 test("a reopened log reports its initial members, followed by those of its membership entries", async () => {
-  const first = await open(files, dir, segmentBytes);
-  assert.deepEqual(first.recovered.memberships, [{ from: 0, members: members(1, 2, 3) }]);
-  await write(first.wal, [entry(1, 1, 10), says(2, members(1, 2)), entry(3, 1, 10)]);
+  const first = await openTestWal(files, dir, segmentBytes);
+  assert.deepEqual(first.recovered.memberships, [{ from: 0, members: membershipOf(1, 2, 3) }]);
+  await writeEntries(first.wal, [entry(1, 1, 10), membershipEntry(2, membershipOf(1, 2)), entry(3, 1, 10)]);
   await first.wal.close();
-  const { wal, recovered } = await open(files, dir, segmentBytes);
+  const { wal, recovered } = await openTestWal(files, dir, segmentBytes);
   assert.deepEqual(recovered.memberships, [
-    { from: 0, members: members(1, 2, 3) },
-    { from: 2, members: members(1, 2) },
+    { from: 0, members: membershipOf(1, 2, 3) },
+    { from: 2, members: membershipOf(1, 2) },
   ]);
   const read = await wal.read(logIndex(1), 1_000);
   assert.deepEqual(
@@ -56,43 +56,43 @@ test("a reopened log reports its initial members, followed by those of its membe
 });
 
 test("a membership entry that was overwritten is no longer reported when the log is reopened", async () => {
-  const { wal } = await open(files, dir, segmentBytes);
-  await write(wal, [entry(1, 1, 10), says(2, members(1, 2))]);
-  await write(wal, [entry(2, 2, 10)]);
+  const { wal } = await openTestWal(files, dir, segmentBytes);
+  await writeEntries(wal, [entry(1, 1, 10), membershipEntry(2, membershipOf(1, 2))]);
+  await writeEntries(wal, [entry(2, 2, 10)]);
   await wal.close();
-  const again = await open(files, dir, segmentBytes);
-  assert.deepEqual(again.recovered.memberships, [{ from: 0, members: members(1, 2, 3) }]);
+  const again = await openTestWal(files, dir, segmentBytes);
+  assert.deepEqual(again.recovered.memberships, [{ from: 0, members: membershipOf(1, 2, 3) }]);
   await again.wal.close();
 });
 
 test("the log keeps the current members when their membership entry is compacted away", async () => {
-  const { wal } = await open(files, dir, segmentBytes);
-  await write(wal, [entry(1, 1, 10), says(2, members(1, 2))]);
-  for (let index = 3; index < 40; index++) await write(wal, [entry(index, 1, 500)]);
+  const { wal } = await openTestWal(files, dir, segmentBytes);
+  await writeEntries(wal, [entry(1, 1, 10), membershipEntry(2, membershipOf(1, 2))]);
+  for (let index = 3; index < 40; index++) await writeEntries(wal, [entry(index, 1, 500)]);
   const base = await wal.compact(logIndex(39));
   assert.ok(base !== undefined && base.index > 2);
   await wal.close();
-  const again = await open(files, dir, segmentBytes);
-  assert.deepEqual(again.recovered.memberships, [{ from: base.index, members: members(1, 2) }]);
+  const again = await openTestWal(files, dir, segmentBytes);
+  assert.deepEqual(again.recovered.memberships, [{ from: base.index, members: membershipOf(1, 2) }]);
   await again.wal.close();
 });
 
 test("after a log reset, the write-ahead log reports no membership", async () => {
-  const { wal } = await open(files, dir, segmentBytes);
-  await write(wal, [entry(1, 1, 10), says(2, members(1, 2))]);
+  const { wal } = await openTestWal(files, dir, segmentBytes);
+  await writeEntries(wal, [entry(1, 1, 10), membershipEntry(2, membershipOf(1, 2))]);
   await wal.reset({ index: logIndex(9), term: term(1) }, { term: term(1), votedFor: undefined });
   await wal.close();
-  const again = await open(files, dir, segmentBytes);
+  const again = await openTestWal(files, dir, segmentBytes);
   assert.deepEqual(again.recovered.memberships, []);
   await again.wal.close();
 });
 
 test("a membership entry is acknowledged only after a second disk sync, so that it cannot be lost as a torn last write", async () => {
-  const { wal } = await open(files, dir, segmentBytes);
+  const { wal } = await openTestWal(files, dir, segmentBytes);
   const before = wal.stats.syncs;
-  await write(wal, [entry(1, 1, 10), says(2, members(1, 2)), entry(3, 1, 10)]);
+  await writeEntries(wal, [entry(1, 1, 10), membershipEntry(2, membershipOf(1, 2)), entry(3, 1, 10)]);
   assert.equal(wal.stats.syncs - before, 2);
-  await write(wal, [says(4, members(1, 2, 3))]);
+  await writeEntries(wal, [membershipEntry(4, membershipOf(1, 2, 3))]);
   assert.equal(wal.stats.syncs - before, 4);
   await wal.close();
 });

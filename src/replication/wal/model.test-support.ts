@@ -10,7 +10,7 @@ import { LogDirectory } from "./log-directory.ts";
 import type { WalIdentity } from "./segment-format.ts";
 import { type RecoveredLog, type WalWrite, WriteAheadLog } from "./write-ahead-log.ts";
 
-export const identity: WalIdentity = { cluster: "test", replica: replicaId(3) };
+export const testIdentity: WalIdentity = { cluster: "test", replica: replicaId(3) };
 
 export type Step =
   | {
@@ -34,7 +34,7 @@ type WriteStep = Omit<Extract<Step, { kind: "write" }>, "kind" | "vote"> & { rea
  * Generates random steps for property tests. In a generated write, `from` is how many entries at the end of the log to
  * overwrite.
  */
-export const steps: fc.Arbitrary<Step> = fc.oneof(
+export const arbitraryStep: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 5,
     arbitrary: fc.record({
@@ -58,13 +58,13 @@ export const steps: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("restart" as const) }) },
 );
 
-let written = 0;
+let createdEntryCount = 0;
 
 /** An entry with a unique payload. */
 export function entry(index: number, ofTerm: number, bytes: number): Entry {
   const payload = new Uint8Array(bytes);
-  written++;
-  for (let i = 0; i < bytes; i++) payload[i] = (written * 31 + i * 7) & 0xff;
+  createdEntryCount++;
+  for (let i = 0; i < bytes; i++) payload[i] = (createdEntryCount * 31 + i * 7) & 0xff;
   return { index: logIndex(index), term: term(ofTerm), kind: "command", payload };
 }
 
@@ -84,7 +84,7 @@ export class LogModel {
   apply(write: WalWrite): void {
     this.hardState = write.hardState ?? this.hardState;
     const first = write.entries[0];
-    if (first !== undefined) this.entries = [...this.#upTo(first.index - 1), ...write.entries];
+    if (first !== undefined) this.entries = [...this.#entriesThrough(first.index - 1), ...write.entries];
   }
 
   reset(base: LogBase, hardState: HardState): void {
@@ -92,31 +92,31 @@ export class LogModel {
   }
 
   /** The start index for a write that overwrites the last `back` entries, or fewer if some of them are committed. */
-  place(back: number): number {
+  overwriteStartIndex(back: number): number {
     return Math.max(this.committed + 1, this.lastIndex + 1 - back);
   }
 
-  behind(index: number): readonly Entry[] {
+  entriesAfter(index: number): readonly Entry[] {
     return this.entries.slice(index - this.base.index);
   }
 
   termAt(index: number): number {
-    return this.#upTo(index).at(-1)?.term ?? this.base.term;
+    return this.#entriesThrough(index).at(-1)?.term ?? this.base.term;
   }
 
-  termsBehind(index: number): RecoveredLog["terms"] {
-    const entries = this.behind(index);
+  termRunsAfter(index: number): RecoveredLog["terms"] {
+    const entries = this.entriesAfter(index);
     return entries
       .filter((each, i) => each.term !== entries[i - 1]?.term)
       .map((each) => ({ from: each.index, term: each.term }));
   }
 
-  #upTo(index: number): readonly Entry[] {
+  #entriesThrough(index: number): readonly Entry[] {
     return this.entries.slice(0, index - this.base.index);
   }
 
   checkRead(from: number, maxBytes: number, read: readonly Entry[]): void {
-    const expected = this.behind(from - 1);
+    const expected = this.entriesAfter(from - 1);
     assert.deepEqual(read, expected.slice(0, read.length));
     const bytes = (count: number): number =>
       expected.slice(0, count).reduce((sum, each) => sum + each.payload.length, 0);
@@ -128,7 +128,7 @@ export class LogModel {
   }
 }
 
-export function open(files: WalFiles, dir: string, segmentBytes: number, who = identity) {
+export function openTestWal(files: WalFiles, dir: string, segmentBytes: number, who = testIdentity) {
   return WriteAheadLog.open(new LogDirectory(dir, files), who, {
     segmentBytes,
     tailBytes: 1_000,
@@ -139,15 +139,19 @@ export function open(files: WalFiles, dir: string, segmentBytes: number, who = i
 }
 
 /** Builds the `WalWrite` for a step whose `from` is an absolute log index. */
-export function writeOf(step: WriteStep): WalWrite {
+export function buildWalWrite(step: WriteStep): WalWrite {
   const entries = Array.from({ length: step.count }, (_, i) => entry(step.from + i, step.term, step.bytes));
   if (step.vote === undefined) return { entries };
   const votedFor = step.vote === 0 ? undefined : replicaId(step.vote);
   return { hardState: { term: term(step.term), votedFor }, entries };
 }
 
-export async function write(wal: WriteAheadLog, model: LogModel, step: WriteStep): Promise<void> {
-  const what = writeOf(step);
+export async function writeToLogAndModel(
+  wal: WriteAheadLog,
+  model: LogModel,
+  step: WriteStep,
+): Promise<void> {
+  const what = buildWalWrite(step);
   await new Promise<void>((resolve) => wal.write(what, resolve));
   model.apply(what);
 }
@@ -156,7 +160,7 @@ export async function write(wal: WriteAheadLog, model: LogModel, step: WriteStep
  * Marks the entries up to `through` as committed in the model, and compacts the log. Returns the new base if anything
  * was removed.
  */
-export async function compact(wal: WriteAheadLog, model: LogModel, through: number) {
+export async function compactLogAndModel(wal: WriteAheadLog, model: LogModel, through: number) {
   model.committed = Math.max(model.committed, through);
   const base = await wal.compact(logIndex(through));
   if (base !== undefined) {
@@ -167,7 +171,7 @@ export async function compact(wal: WriteAheadLog, model: LogModel, through: numb
   return base;
 }
 
-export async function reset(
+export async function resetLogAndModel(
   wal: WriteAheadLog,
   model: LogModel,
   index: number,
@@ -181,19 +185,24 @@ export async function reset(
 }
 
 /** Runs a generated step other than a restart. */
-export async function run(wal: WriteAheadLog, model: LogModel, step: Step): Promise<void> {
-  if (step.kind === "write") await write(wal, model, { ...step, from: model.place(step.from) });
+export async function runStep(wal: WriteAheadLog, model: LogModel, step: Step): Promise<void> {
+  if (step.kind === "write")
+    await writeToLogAndModel(wal, model, { ...step, from: model.overwriteStartIndex(step.from) });
   if (step.kind === "compact") {
-    await compact(wal, model, Math.max(model.committed, model.lastIndex - step.back));
+    await compactLogAndModel(wal, model, Math.max(model.committed, model.lastIndex - step.back));
   }
-  if (step.kind === "reset") await reset(wal, model, model.committed + step.ahead, step.term, 2);
+  if (step.kind === "reset") await resetLogAndModel(wal, model, model.committed + step.ahead, step.term, 2);
 }
 
 /**
  * Asserts that a reopened log's recovered state and readable entries match the model. The log may be compacted up to
  * any committed entry.
  */
-export async function check(wal: WriteAheadLog, recovered: RecoveredLog, model: LogModel): Promise<void> {
+export async function assertLogMatchesModel(
+  wal: WriteAheadLog,
+  recovered: RecoveredLog,
+  model: LogModel,
+): Promise<void> {
   assert.deepEqual(recovered.hardState, model.hardState);
   const { base } = recovered;
   assert.ok(base.index >= model.base.index && base.index <= model.committed, `a base at ${base.index}`);
@@ -201,11 +210,11 @@ export async function check(wal: WriteAheadLog, recovered: RecoveredLog, model: 
   assert.equal(recovered.firstIndex, base.index + 1);
   assert.equal(wal.stats.firstIndex, base.index + 1);
   assert.equal(recovered.lastIndex, model.lastIndex);
-  assert.deepEqual(recovered.terms, model.termsBehind(base.index));
+  assert.deepEqual(recovered.terms, model.termRunsAfter(base.index));
   const { tail } = recovered;
   assert.deepEqual(tail, model.entries.slice(model.entries.length - tail.length));
   assert.equal(await wal.read(base.index, 5_000), undefined, "what is gone is not read");
-  const expected = model.behind(base.index);
+  const expected = model.entriesAfter(base.index);
   const all: Entry[] = [];
   while (all.length < expected.length) {
     const more = await wal.read(logIndex(base.index + all.length + 1), 5_000);

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import { promises } from "node:fs";
 import { promisify } from "node:util";
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 import type { WalFile, WalFiles } from "./files.ts";
 
 const [write, read] = [promisify(fs.write), promisify(fs.read)];
@@ -23,13 +23,13 @@ const writeThroughFlags =
  * that took 7 % of a market's CPU time. With even smaller pieces, a busy event loop would need too many turns to
  * preallocate the next segment in time.
  */
-const cachedWriteBytes = 128 * 1024;
+const bufferedWriteBytesMax = 128 * 1024;
 
 class NodeFile implements WalFile {
   readonly #path: string;
   readonly #handle: number;
   /** A second file descriptor, opened with O_DSYNC when it is first needed. */
-  #writeThrough: Promise<number> | undefined;
+  #writeThroughHandle: Promise<number> | undefined;
 
   constructor(path: string, handle: number) {
     this.#path = path;
@@ -37,22 +37,22 @@ class NodeFile implements WalFile {
   }
 
   async pwrite(bytes: Uint8Array, position: number): Promise<void> {
-    for (let at = 0; at < bytes.length; at += cachedWriteBytes)
-      await this.#write(this.#handle, bytes.subarray(at, at + cachedWriteBytes), position + at);
+    for (let at = 0; at < bytes.length; at += bufferedWriteBytesMax)
+      await this.#writeFully(this.#handle, bytes.subarray(at, at + bufferedWriteBytesMax), position + at);
   }
 
   async writeThrough(bytes: Uint8Array, position: number): Promise<void> {
     if (writeThroughFlags === undefined) {
-      await this.#write(this.#handle, bytes, position);
+      await this.#writeFully(this.#handle, bytes, position);
       await this.fdatasync();
       return;
     }
-    this.#writeThrough ??= open(this.#path, writeThroughFlags);
-    await this.#write(await this.#writeThrough, bytes, position);
+    this.#writeThroughHandle ??= open(this.#path, writeThroughFlags);
+    await this.#writeFully(await this.#writeThroughHandle, bytes, position);
   }
 
   /** Writes all of `bytes`, looping after short writes. If an error caused a short write, the next call reports it. */
-  async #write(handle: number, bytes: Uint8Array, position: number): Promise<void> {
+  async #writeFully(handle: number, bytes: Uint8Array, position: number): Promise<void> {
     for (let done = 0; done < bytes.length; ) {
       const left = bytes.length - done;
       const { bytesWritten } = await write(handle, bytes, done, left, position + done);
@@ -86,7 +86,7 @@ class NodeFile implements WalFile {
 
   async close(): Promise<void> {
     // If the second handle could not be opened, the write has already reported the error.
-    const writeThrough = await this.#writeThrough?.catch(() => undefined);
+    const writeThrough = await this.#writeThroughHandle?.catch(() => undefined);
     if (writeThrough !== undefined) await close(writeThrough);
     await close(this.#handle);
   }
@@ -101,7 +101,7 @@ export const nodeFiles: WalFiles = {
     try {
       return await promises.readdir(path);
     } catch (error) {
-      if (systemCode(error) === "ENOENT") return [];
+      if (systemErrorCode(error) === "ENOENT") return [];
       throw error;
     }
   },

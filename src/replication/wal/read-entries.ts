@@ -43,7 +43,7 @@ async function readOnce(
   const entries: Entry[] = [];
   let room = maxBytes;
   let next = from;
-  while (next <= index.readable && (room > 0 || entries.length === 0)) {
+  while (next <= index.lastReadableIndex && (room > 0 || entries.length === 0)) {
     const range = index.find(next);
     if (range === undefined) break;
     const more = await readFromPoint(directory, range.point, next, range.last, room);
@@ -65,8 +65,8 @@ export async function readTail(
 ): Promise<readonly Entry[]> {
   const ranges: (readonly Entry[])[] = [];
   let room = maxBytes;
-  for (let number = index.points - 1; number >= 0 && room >= 0; number--) {
-    const range = index.at(number);
+  for (let number = index.pointCount - 1; number >= 0 && room >= 0; number--) {
+    const range = index.rangeAtPoint(number);
     if (range === undefined) break;
     const { point, last } = range;
     const entries = await readFromPoint(directory, point, point.first, last, Number.POSITIVE_INFINITY);

@@ -36,7 +36,7 @@ export const cutFileName = "cut.json";
  * Reads the log, cuts a torn tail, and makes the rest durable. If it throws `WalDamaged`, it has changed
  * nothing.
  */
-export async function recover(directory: LogDirectory, identity: WalIdentity): Promise<LogState> {
+export async function recoverLog(directory: LogDirectory, identity: WalIdentity): Promise<LogState> {
   const state = await scanLog(directory, identity);
   const { cut } = state;
   const earlier = (await readRecord(directory, cutFileName)) as TailCut | undefined;

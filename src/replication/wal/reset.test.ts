@@ -9,20 +9,27 @@ import { logIndex, replicaId, term } from "../../lib/units.ts";
 import { WalDamaged } from "./damage.ts";
 import {
   completesBeforeCrash,
-  copyOf,
+  copyModel,
   dir,
-  expectOneOf,
-  fixture,
+  expectLogMatchesOneOf,
   segmentBytes,
+  writeMultiSegmentLog,
 } from "./fixture.test-support.ts";
 import { LogDirectory } from "./log-directory.ts";
-import { check, entry, open, reset, write, writeOf } from "./model.test-support.ts";
+import {
+  assertLogMatchesModel,
+  buildWalWrite,
+  entry,
+  openTestWal,
+  resetLogAndModel,
+  writeToLogAndModel,
+} from "./model.test-support.ts";
 import { segmentName } from "./segment-format.ts";
 import { listSegments } from "./segments.ts";
 
 test("a reset empties the log, and completes after the writes queued before it and before those queued after it", async () => {
-  const { files, model } = await fixture(1);
-  const { wal } = await open(files, dir, segmentBytes);
+  const { files, model } = await writeMultiSegmentLog(1);
+  const { wal } = await openTestWal(files, dir, segmentBytes);
   const order: string[] = [];
   const hardState = { term: term(70), votedFor: replicaId(2) };
   const behind = (at: number) => [entry(at, 70, 20)];
@@ -43,15 +50,15 @@ test("a reset empties the log, and completes after the writes queued before it a
   model.apply({ entries });
   assert.throws(() => wal.write({ entries: behind(500) }, () => {}), /does not continue/);
   files.losePower();
-  const again = await open(files, dir, segmentBytes);
-  await check(again.wal, again.recovered, model);
+  const again = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(again.wal, again.recovered, model);
   assert.ok((await listSegments(new LogDirectory(dir, files))).length <= 3, "what was before is removed");
   await again.wal.close();
 });
 
 test("a log can be reset repeatedly, even to an earlier index and without writes in between", async () => {
-  const { files, model } = await fixture(1);
-  let { wal } = await open(files, dir, segmentBytes);
+  const { files, model } = await writeMultiSegmentLog(1);
+  let { wal } = await openTestWal(files, dir, segmentBytes);
   model.committed = model.lastIndex - 10;
   for (const [ahead, count] of [
     [3, 2],
@@ -61,12 +68,18 @@ test("a log can be reset repeatedly, even to an earlier index and without writes
     [40, 8],
     [1, 1],
   ] as const) {
-    await reset(wal, model, model.committed + ahead, 80, 1);
+    await resetLogAndModel(wal, model, model.committed + ahead, 80, 1);
     if (count > 0)
-      await write(wal, model, { from: model.lastIndex + 1, count, term: 81, bytes: 300, vote: 3 });
+      await writeToLogAndModel(wal, model, {
+        from: model.lastIndex + 1,
+        count,
+        term: 81,
+        bytes: 300,
+        vote: 3,
+      });
     await wal.close();
-    const again = await open(files, dir, segmentBytes);
-    await check(again.wal, again.recovered, model);
+    const again = await openTestWal(files, dir, segmentBytes);
+    await assertLogMatchesModel(again.wal, again.recovered, model);
     wal = again.wal;
   }
   await wal.close();
@@ -75,19 +88,19 @@ test("a log can be reset repeatedly, even to an earlier index and without writes
 test("after a crash at any file operation of a reset, the log is either the old or the new one, with a valid term and vote", async () => {
   const outcomes = { old: 0, new: 0, written: 0 };
   for (let seed = 1; seed <= 2; seed++) {
-    const { files, image, model } = await fixture(seed, 22 + seed);
+    const { files, image, model } = await writeMultiSegmentLog(seed, 22 + seed);
     const base = { index: logIndex(model.lastIndex + 7), term: term(60) };
     const hardState = { term: term(61), votedFor: replicaId(1) };
-    const half = copyOf(model);
+    const half = copyModel(model);
     half.apply({ hardState, entries: [] });
-    const empty = copyOf(model);
+    const empty = copyModel(model);
     empty.reset(base, hardState);
-    const what = writeOf({ from: base.index + 1, count: 1, term: 61, bytes: 900 });
-    const written = copyOf(empty);
+    const what = buildWalWrite({ from: base.index + 1, count: 1, term: 61, bytes: 900 });
+    const written = copyModel(empty);
     written.apply(what);
     for (let calls = 0; ; calls++) {
       files.restore(image);
-      const { wal } = await open(files, dir, segmentBytes);
+      const { wal } = await openTestWal(files, dir, segmentBytes);
       let told = false;
       const whole = await completesBeforeCrash(files, calls, async () => {
         const after = wal.reset(base, hardState).then(() => {
@@ -99,7 +112,7 @@ test("after a crash at any file operation of a reset, the log is either the old 
       if (seed % 2 === 0) files.losePower();
       else files.die();
       const possible = whole ? [written] : told ? [empty, written] : [model, half, empty, written];
-      const found = await expectOneOf(files, possible, `seed ${seed}, call ${calls}`);
+      const found = await expectLogMatchesOneOf(files, possible, `seed ${seed}, call ${calls}`);
       if (found === written) outcomes.written++;
       else if (found === empty) outcomes.new++;
       else outcomes.old++;
@@ -110,9 +123,9 @@ test("after a crash at any file operation of a reset, the log is either the old 
 });
 
 test("corruption in the last write of a log reset is reported as damage, not cut off as a torn tail", async () => {
-  const { files, model } = await fixture(1);
-  const { wal } = await open(files, dir, segmentBytes);
-  await reset(wal, model, model.lastIndex + 5, 60, 2);
+  const { files, model } = await writeMultiSegmentLog(1);
+  const { wal } = await openTestWal(files, dir, segmentBytes);
+  await resetLogAndModel(wal, model, model.lastIndex + 5, 60, 2);
   await wal.close();
   const number = (await listSegments(new LogDirectory(dir, files)))
     .filter((each) => files.bytes(join(dir, segmentName(each))).some((byte) => byte !== 0))
@@ -120,16 +133,16 @@ test("corruption in the last write of a log reset is reported as damage, not cut
   const bytes = files.bytes(join(dir, segmentName(number ?? 0)));
   const last = bytes.findLastIndex((byte) => byte !== 0);
   bytes[last] = (bytes[last] as number) ^ 1;
-  await assert.rejects(open(files, dir, segmentBytes), WalDamaged);
+  await assert.rejects(openTestWal(files, dir, segmentBytes), WalDamaged);
 });
 
 test("resetting the log to a snapshot of a later term stores that term, with no vote", async () => {
-  const { files } = await fixture(1);
-  const { wal } = await open(files, dir, segmentBytes);
+  const { files } = await writeMultiSegmentLog(1);
+  const { wal } = await openTestWal(files, dir, segmentBytes);
   const base = { index: logIndex(300), term: term(44) };
   await wal.reset(base, { term: term(9), votedFor: replicaId(1) });
   await wal.close();
-  const { wal: again, recovered } = await open(files, dir, segmentBytes);
+  const { wal: again, recovered } = await openTestWal(files, dir, segmentBytes);
   assert.deepEqual(recovered.hardState, { term: 44, votedFor: undefined });
   await again.close();
 });

@@ -11,13 +11,13 @@ import type { Entry } from "../raft/message.ts";
 import type { WalFile } from "./files.ts";
 import {
   type ChainPoint,
+  dataViewOf,
   entryHeaderBytes,
-  groupField,
+  groupFieldOffsets,
   groupHeaderBytes,
   groupMagic,
   membershipBit,
   readUint64,
-  viewOf,
 } from "./segment-format.ts";
 
 /**
@@ -25,7 +25,7 @@ import {
  * whose buffers are kept.
  */
 const scanChunkBytes = 1024 * 1024;
-const keptChunkBytes = 320 * 1024;
+const keptScanChunkBytes = 320 * 1024;
 
 /**
  * Where a group (batch of records) begins: its offset in the segment file, its sequence number, and the checksum of the
@@ -52,9 +52,9 @@ export interface ScannedGroup {
 }
 
 export function hardStateOf(group: ScannedGroup): HardState {
-  const vote = group.view.getUint32(group.at + groupField.votedFor, true);
+  const vote = group.view.getUint32(group.at + groupFieldOffsets.votedFor, true);
   return {
-    term: term(readUint64(group.view, group.at + groupField.term)),
+    term: term(readUint64(group.view, group.at + groupFieldOffsets.term)),
     votedFor: vote === 0 ? undefined : replicaId(vote - 1),
   };
 }
@@ -133,7 +133,7 @@ export async function scanGroups(
   each: (group: ScannedGroup) => boolean,
 ): Promise<GroupPosition> {
   let bytes = new Uint8Array(0);
-  let view = viewOf(bytes);
+  let view = dataViewOf(bytes);
   let have = 0;
   let at = 0;
   let { offset, sequence, chain } = from;
@@ -142,11 +142,11 @@ export async function scanGroups(
   const fill = async (needed: number): Promise<boolean> => {
     if (offset + needed > size) return false;
     const rest = bytes.subarray(at, have);
-    const chunkBytes = Math.min(keep ? keptChunkBytes : scanChunkBytes, size - offset);
+    const chunkBytes = Math.min(keep ? keptScanChunkBytes : scanChunkBytes, size - offset);
     const next = keep || bytes.length < needed ? new Uint8Array(Math.max(needed, chunkBytes)) : bytes;
     next.set(rest);
     bytes = next;
-    view = viewOf(next);
+    view = dataViewOf(next);
     at = 0;
     have = rest.length;
     have += await file.pread(next.subarray(have, size - offset), offset + have);
@@ -155,19 +155,19 @@ export async function scanGroups(
 
   for (;;) {
     if (have - at < groupHeaderBytes && !(await fill(groupHeaderBytes))) break;
-    if (view.getUint32(at + groupField.magic, true) !== groupMagic) break;
-    const length = groupHeaderBytes + view.getUint32(at + groupField.length, true);
+    if (view.getUint32(at + groupFieldOffsets.magic, true) !== groupMagic) break;
+    const length = groupHeaderBytes + view.getUint32(at + groupFieldOffsets.length, true);
     if (have - at < length && !(await fill(length))) break;
-    if (readUint64(view, at + groupField.sequence) !== sequence) break;
-    const sum = crc32(bytes.subarray(at + groupField.self, at + length), chain);
-    if (sum !== view.getUint32(at + groupField.chain, true)) break;
+    if (readUint64(view, at + groupFieldOffsets.sequence) !== sequence) break;
+    const sum = crc32(bytes.subarray(at + groupFieldOffsets.self, at + length), chain);
+    if (sum !== view.getUint32(at + groupFieldOffsets.chain, true)) break;
     const continues = each({
       bytes,
       view,
       at,
       length,
-      firstIndex: readUint64(view, at + groupField.firstIndex),
-      entries: view.getUint32(at + groupField.entries, true),
+      firstIndex: readUint64(view, at + groupFieldOffsets.firstIndex),
+      entries: view.getUint32(at + groupFieldOffsets.entries, true),
       place: { offset, sequence, chain },
     });
     at += length;

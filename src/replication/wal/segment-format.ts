@@ -49,7 +49,7 @@ export const groupMagic = 0x3147_5a42;
 const segmentMagic = 0x3153_5a42;
 
 /** Offsets of the fields in a group header. */
-export const groupField = {
+export const groupFieldOffsets = {
   chain: 0,
   self: 4,
   magic: 8,
@@ -61,18 +61,18 @@ export const groupField = {
   term: 40,
 } as const;
 
-const two32 = 2 ** 32;
+const twoToThe32 = 2 ** 32;
 
 export function writeUint64(view: DataView, at: number, value: number): void {
   view.setUint32(at, value >>> 0, true);
-  view.setUint32(at + 4, Math.floor(value / two32), true);
+  view.setUint32(at + 4, Math.floor(value / twoToThe32), true);
 }
 
 export function readUint64(view: DataView, at: number): number {
-  return view.getUint32(at, true) + view.getUint32(at + 4, true) * two32;
+  return view.getUint32(at, true) + view.getUint32(at + 4, true) * twoToThe32;
 }
 
-export function viewOf(bytes: Uint8Array): DataView {
+export function dataViewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
@@ -89,7 +89,7 @@ export function segmentName(number: number): string {
 }
 
 /** Parses the segment number from a file name; `undefined` if the file is not a segment. */
-export function segmentNumber(name: string): number | undefined {
+export function parseSegmentNumber(name: string): number | undefined {
   const digits = /^segment-(\d{8,15})\.wal$/.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
@@ -130,9 +130,9 @@ export function readSegmentHeader(
   identity: WalIdentity,
   number: number,
 ): ChainPoint | undefined {
-  const view = viewOf(bytes);
+  const view = dataViewOf(bytes);
   const point = { sequence: readUint64(view, 40), chain: view.getUint32(48, true) };
   const expected = new Uint8Array(segmentHeaderBytes);
-  writeSegmentHeader(expected, viewOf(expected), identity, number, point);
+  writeSegmentHeader(expected, dataViewOf(expected), identity, number, point);
   return Buffer.compare(bytes.subarray(0, segmentHeaderBytes), expected) === 0 ? point : undefined;
 }

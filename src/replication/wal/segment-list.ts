@@ -110,7 +110,7 @@ export class SegmentList {
    * The number of the segment that contains the second-to-last group (write), or of the first segment if there are
    * fewer than two groups.
    */
-  get withLastTwoGroups(): number | undefined {
+  get segmentOfSecondLastGroup(): number | undefined {
     let groups = 0;
     for (let i = this.#list.length - 1; i >= 0; i--) {
       groups += this.#list[i]?.groups ?? 0;

@@ -5,16 +5,16 @@
 import { crc32 } from "node:zlib";
 import type { WalFile } from "./files.ts";
 import {
+  dataViewOf,
   groupAlignment,
-  groupField,
+  groupFieldOffsets,
   groupHeaderBytes,
   groupMagic,
   readUint64,
-  viewOf,
 } from "./segment-format.ts";
 
-const chunkBytes = 1024 * 1024;
-const zeros = new Uint8Array(chunkBytes);
+const readChunkBytes = 1024 * 1024;
+const zeros = new Uint8Array(readChunkBytes);
 
 export interface SegmentTail {
   /** The offset after the last non-zero byte, or `undefined` if all inspected bytes are zero. */
@@ -37,19 +37,19 @@ export async function inspectTail(
   sequence: number,
   seed: number,
 ): Promise<SegmentTail> {
-  const chunk = new Uint8Array(Math.min(chunkBytes + groupHeaderBytes, Math.max(0, size - from)));
+  const chunk = new Uint8Array(Math.min(readChunkBytes + groupHeaderBytes, Math.max(0, size - from)));
   let usedTo: number | undefined;
   let laterGroup: number | undefined;
   // Chunks overlap by the length of a header, so that no header is missed at a boundary.
-  for (let at = from; at < size; at += chunkBytes) {
+  for (let at = from; at < size; at += readChunkBytes) {
     const count = await file.pread(chunk.subarray(0, size - at), at);
-    const bytes = chunk.subarray(0, Math.min(count, chunkBytes));
+    const bytes = chunk.subarray(0, Math.min(count, readChunkBytes));
     if (Buffer.compare(bytes, zeros.subarray(0, bytes.length)) === 0) continue;
     let last = bytes.length - 1;
     while (bytes[last] === 0) last--;
     usedTo = at + last + 1;
     if (laterGroup === undefined) {
-      const found = findGroup(chunk.subarray(0, count), at - from, sequence, seed);
+      const found = findLaterGroupHeader(chunk.subarray(0, count), at - from, sequence, seed);
       if (found !== undefined) laterGroup = at + found;
     }
   }
@@ -60,13 +60,18 @@ export async function inspectTail(
  * Searches `bytes` for a valid group header whose sequence number is above `sequence`, and returns its offset. The
  * number must be plausible: the skipped groups must fit into the data before the header.
  */
-function findGroup(bytes: Uint8Array, before: number, sequence: number, seed: number): number | undefined {
-  const view = viewOf(bytes);
+function findLaterGroupHeader(
+  bytes: Uint8Array,
+  before: number,
+  sequence: number,
+  seed: number,
+): number | undefined {
+  const view = dataViewOf(bytes);
   for (let at = 0; at + groupHeaderBytes <= bytes.length; at += groupAlignment) {
-    if (view.getUint32(at + groupField.magic, true) !== groupMagic) continue;
-    const self = crc32(bytes.subarray(at + groupField.magic, at + groupHeaderBytes), seed);
-    if (self !== view.getUint32(at + groupField.self, true)) continue;
-    const ahead = readUint64(view, at + groupField.sequence) - sequence;
+    if (view.getUint32(at + groupFieldOffsets.magic, true) !== groupMagic) continue;
+    const self = crc32(bytes.subarray(at + groupFieldOffsets.magic, at + groupHeaderBytes), seed);
+    if (self !== view.getUint32(at + groupFieldOffsets.self, true)) continue;
+    const ahead = readUint64(view, at + groupFieldOffsets.sequence) - sequence;
     if (ahead > 0 && ahead * groupHeaderBytes <= before + at) return at;
   }
   return undefined;

@@ -15,10 +15,10 @@ import type { WalFile } from "./files.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import {
   checksumSeedOf,
+  dataViewOf,
+  parseSegmentNumber,
   segmentHeaderBytes,
   segmentName,
-  segmentNumber,
-  viewOf,
   type WalIdentity,
   writeSegmentHeader,
 } from "./segment-format.ts";
@@ -31,8 +31,8 @@ import { walLimits } from "./wal-types.ts";
 export const firstSegmentBytes = 4 * 1024 * 1024;
 export const defaultSegmentBytes = 64 * 1024 * 1024;
 
-const sliceBytes = 1024 * 1024;
-const zeros = new Uint8Array(sliceBytes);
+const zeroFillChunkBytes = 1024 * 1024;
+const zeros = new Uint8Array(zeroFillChunkBytes);
 
 function sizeOfSegment(number: number, segmentBytes: number): number {
   return Math.min(segmentBytes, firstSegmentBytes * 4 ** Math.min(number - 1, 8));
@@ -40,14 +40,14 @@ function sizeOfSegment(number: number, segmentBytes: number): number {
 
 /** The numbers of the segments in a directory, in ascending order. */
 export async function listSegments(directory: LogDirectory): Promise<readonly number[]> {
-  const numbers = (await directory.list()).map(segmentNumber).filter((number) => number !== undefined);
+  const numbers = (await directory.list()).map(parseSegmentNumber).filter((number) => number !== undefined);
   return numbers.sort((a, b) => a - b);
 }
 
 /** Overwrites the bytes [from, to) with zeros. */
 export async function writeZeros(file: WalFile, from: number, to: number): Promise<void> {
-  for (let at = from; at < to; at += sliceBytes) {
-    await file.pwrite(zeros.subarray(0, Math.min(sliceBytes, to - at)), at);
+  for (let at = from; at < to; at += zeroFillChunkBytes) {
+    await file.pwrite(zeros.subarray(0, Math.min(zeroFillChunkBytes, to - at)), at);
   }
 }
 
@@ -60,7 +60,7 @@ export async function createFirstSegment(
   const file = await directory.open(segmentName(1), "new");
   const header = new Uint8Array(segmentHeaderBytes);
   const from = { sequence: 1, chain: checksumSeedOf(identity) };
-  writeSegmentHeader(header, viewOf(header), identity, 1, from);
+  writeSegmentHeader(header, dataViewOf(header), identity, 1, from);
   await writeZeros(file, 0, bytes);
   await file.pwrite(header, 0);
   await file.fsync();
@@ -83,11 +83,11 @@ export interface Segment {
 export class SegmentSupply {
   readonly #directory: LogDirectory;
   readonly #segmentBytes: number;
-  readonly #space: DiskSpaceWaiter;
-  readonly #failed: (error: Error) => void;
-  readonly #fullChanged: () => void;
-  #next: { readonly number: number; readonly segment: Promise<Segment | undefined> } | undefined;
-  #full = false;
+  readonly #diskSpaceWaiter: DiskSpaceWaiter;
+  readonly #onFailure: (error: Error) => void;
+  readonly #onFullChanged: () => void;
+  #nextSegment: { readonly number: number; readonly segment: Promise<Segment | undefined> } | undefined;
+  #isDiskFull = false;
   #closed = false;
 
   /** `failed` is called for every error other than a full disk; `fullChanged` whenever `full` changes. */
@@ -100,14 +100,14 @@ export class SegmentSupply {
   ) {
     this.#directory = directory;
     this.#segmentBytes = segmentBytes;
-    this.#space = space;
-    this.#failed = failed;
-    this.#fullChanged = fullChanged;
+    this.#diskSpaceWaiter = space;
+    this.#onFailure = failed;
+    this.#onFullChanged = fullChanged;
   }
 
   /** Whether the disk was full at the last attempt to preallocate a segment. */
   get full(): boolean {
-    return this.#full;
+    return this.#isDiskFull;
   }
 
   /**
@@ -115,10 +115,13 @@ export class SegmentSupply {
    * is already being prepared.
    */
   prepare(number: number, atLeast = 0): void {
-    if (this.#next !== undefined || this.#closed) return;
-    const segment = this.#make(number, Math.max(atLeast, sizeOfSegment(number, this.#segmentBytes)));
-    segment.catch(this.#failed);
-    this.#next = { number, segment };
+    if (this.#nextSegment !== undefined || this.#closed) return;
+    const segment = this.#createWithRetry(
+      number,
+      Math.max(atLeast, sizeOfSegment(number, this.#segmentBytes)),
+    );
+    segment.catch(this.#onFailure);
+    this.#nextSegment = { number, segment };
   }
 
   /**
@@ -128,10 +131,10 @@ export class SegmentSupply {
   async take(number: number, atLeast: number): Promise<Segment | undefined> {
     for (;;) {
       this.prepare(number, atLeast);
-      const next = this.#next;
+      const next = this.#nextSegment;
       assert(next?.number === number, () => `segment ${number} is not the prepared one`);
       const segment = await next.segment;
-      this.#next = undefined;
+      this.#nextSegment = undefined;
       if (segment === undefined || segment.bytes >= atLeast) return segment;
       await segment.file.close();
     }
@@ -141,25 +144,25 @@ export class SegmentSupply {
   async close(): Promise<void> {
     this.#closed = true;
     try {
-      await (await this.#next?.segment)?.file.close();
+      await (await this.#nextSegment?.segment)?.file.close();
     } catch {
       // The error was already reported, and there is nothing to close.
     }
-    this.#next = undefined;
+    this.#nextSegment = undefined;
   }
 
-  async #make(number: number, bytes: number): Promise<Segment | undefined> {
+  async #createWithRetry(number: number, bytes: number): Promise<Segment | undefined> {
     let segment: Segment | undefined;
     const create = async (): Promise<void> => {
       segment = await this.#createAndFill(number, bytes);
-      this.#setFull(false);
+      this.#setDiskFull(false);
     };
-    await this.#space.retry(create, async () => {
+    await this.#diskSpaceWaiter.retry(create, async () => {
       // Delete the unfinished segment, so that other files can use the space. After a failed sync, its content is
       // unknown anyway.
       await this.#directory.remove(segmentName(number));
       await this.#directory.sync();
-      this.#setFull(true);
+      this.#setDiskFull(true);
     });
     return segment;
   }
@@ -171,8 +174,8 @@ export class SegmentSupply {
       const size = await file.size();
       const bytes = Math.max(size, bytesWanted);
       if (size < bytes) await this.#checkFreeSpace(bytes - size);
-      for (let at = size; at < bytes && !this.#closed; at += sliceBytes) {
-        await writeZeros(file, at, Math.min(bytes, at + sliceBytes));
+      for (let at = size; at < bytes && !this.#closed; at += zeroFillChunkBytes) {
+        await writeZeros(file, at, Math.min(bytes, at + zeroFillChunkBytes));
         await file.fdatasync();
       }
       await file.fsync();
@@ -195,9 +198,9 @@ export class SegmentSupply {
     }
   }
 
-  #setFull(full: boolean): void {
-    if (this.#full === full) return;
-    this.#full = full;
-    this.#fullChanged();
+  #setDiskFull(full: boolean): void {
+    if (this.#isDiskFull === full) return;
+    this.#isDiskFull = full;
+    this.#onFullChanged();
   }
 }

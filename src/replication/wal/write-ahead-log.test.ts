@@ -13,22 +13,22 @@ import { CrashFiles } from "./doubles/crash-files.ts";
 import { isFormatted } from "./format-record.ts";
 import { LogDirectory } from "./log-directory.ts";
 import {
-  check,
+  arbitraryStep,
+  assertLogMatchesModel,
   entry,
-  identity,
   LogModel,
-  open,
-  run,
+  openTestWal,
+  runStep,
   type Step,
-  steps,
-  write,
+  testIdentity,
+  writeToLogAndModel,
 } from "./model.test-support.ts";
 import { nodeFiles } from "./node-files.ts";
 import { WriteAheadLog } from "./write-ahead-log.ts";
 
 const dir = "/wal";
 
-async function withFolder(use: (dir: string) => Promise<void>): Promise<void> {
+async function withTempFolder(use: (dir: string) => Promise<void>): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "bazaar-wal-"));
   try {
     await use(folder);
@@ -38,15 +38,15 @@ async function withFolder(use: (dir: string) => Promise<void>): Promise<void> {
 }
 
 test("on a real disk, the log keeps all entries when it is closed and reopened after every write", async () => {
-  await withFolder(async (folder) => {
+  await withTempFolder(async (folder) => {
     const path = join(folder, "wal");
-    await WriteAheadLog.format(new LogDirectory(path), identity, { segmentBytes: 4_096 });
+    await WriteAheadLog.format(new LogDirectory(path), testIdentity, { segmentBytes: 4_096 });
     const model = new LogModel();
     for (let i = 0; i < 40; i++) {
-      const { wal, recovered } = await open(nodeFiles, path, 4_096);
-      await check(wal, recovered, model);
+      const { wal, recovered } = await openTestWal(nodeFiles, path, 4_096);
+      await assertLogMatchesModel(wal, recovered, model);
       assert.equal(recovered.cut, undefined);
-      await write(wal, model, {
+      await writeToLogAndModel(wal, model, {
         from: i + 1,
         count: 1,
         term: 1 + (i >> 3),
@@ -61,24 +61,24 @@ test("on a real disk, the log keeps all entries when it is closed and reopened a
 
 test("after random writes, truncations, compactions, resets and restarts, the log matches a plain array of entries", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(steps, { maxLength: 40 }), async (list) => {
+    fc.asyncProperty(fc.array(arbitraryStep, { maxLength: 40 }), async (list) => {
       const files = new CrashFiles(seededRandom(1));
-      await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
+      await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
       const model = new LogModel();
-      let { wal } = await open(files, dir, 2_048);
+      let { wal } = await openTestWal(files, dir, 2_048);
       for (const step of list) {
         if (step.kind !== "restart") {
-          await run(wal, model, step);
+          await runStep(wal, model, step);
           continue;
         }
         await wal.close();
-        const again = await open(files, dir, 2_048);
+        const again = await openTestWal(files, dir, 2_048);
         wal = again.wal;
-        await check(wal, again.recovered, model);
+        await assertLogMatchesModel(wal, again.recovered, model);
       }
       for (let from: number = wal.stats.firstIndex; from <= model.lastIndex; from++) {
         for (const most of [0, 100, 1_000, 1_000_000])
-          model.checkRead(from, most, await readable(wal, from, most));
+          model.checkRead(from, most, await readExistingEntries(wal, from, most));
       }
       await wal.close();
     }),
@@ -86,18 +86,22 @@ test("after random writes, truncations, compactions, resets and restarts, the lo
   );
 });
 
-const index = (from: number) => entry(from, 1, 0).index;
+const toLogIndex = (from: number) => entry(from, 1, 0).index;
 
-async function readable(wal: WriteAheadLog, from: number, maxBytes: number): Promise<readonly Entry[]> {
-  const read = await wal.read(index(from), maxBytes);
+async function readExistingEntries(
+  wal: WriteAheadLog,
+  from: number,
+  maxBytes: number,
+): Promise<readonly Entry[]> {
+  const read = await wal.read(toLogIndex(from), maxBytes);
   assert.ok(read !== undefined, `entry ${from} is not gone`);
   return read;
 }
 
 test("writes issued in the same event loop turn share one disk sync, and are acknowledged in order", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
-  const { wal } = await open(files, dir, 65_536);
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 65_536 });
+  const { wal } = await openTestWal(files, dir, 65_536);
   const done: number[] = [];
   await new Promise<void>((resolve) => {
     for (let i = 1; i <= 100; i++) {
@@ -118,16 +122,16 @@ test("writes issued in the same event loop turn share one disk sync, and are ack
 
 test("while a write that overwrites entries is pending, neither the old nor the new entries can be read", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
-  const { wal } = await open(files, dir, 65_536);
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 65_536 });
+  const { wal } = await openTestWal(files, dir, 65_536);
   const model = new LogModel();
-  await write(wal, model, { from: 1, count: 9, term: 1, bytes: 10, vote: 0 });
-  const reading = readable(wal, 4, 1_000);
+  await writeToLogAndModel(wal, model, { from: 1, count: 9, term: 1, bytes: 10, vote: 0 });
+  const reading = readExistingEntries(wal, 4, 1_000);
   const durable = new Promise<void>((resolve) => wal.write({ entries: [entry(6, 2, 10)] }, resolve));
-  assert.deepEqual((await readable(wal, 6, 1_000)).length, 0);
+  assert.deepEqual((await readExistingEntries(wal, 6, 1_000)).length, 0);
   assert.ok((await reading).every((read) => read.index < 6 || read.term === 2));
   await durable;
-  const read = await readable(wal, 4, 1_000);
+  const read = await readExistingEntries(wal, 4, 1_000);
   assert.deepEqual(
     read.map((each) => [each.index, each.term]),
     [
@@ -141,17 +145,17 @@ test("while a write that overwrites entries is pending, neither the old nor the 
 
 test("entries cannot be read after they become durable if a queued write already overwrites them", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
-  const { wal } = await open(files, dir, 65_536);
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 65_536 });
+  const { wal } = await openTestWal(files, dir, 65_536);
   const read = Promise.withResolvers<readonly Entry[]>();
   wal.write({ entries: [entry(1, 1, 10), entry(2, 1, 10), entry(3, 1, 10)] }, () => {
-    readable(wal, 2, 1_000).then(read.resolve, read.reject);
+    readExistingEntries(wal, 2, 1_000).then(read.resolve, read.reject);
   });
   const durable = new Promise<void>((resolve) => wal.write({ entries: [entry(2, 2, 10)] }, resolve));
   assert.deepEqual(await read.promise, []);
   await durable;
   assert.deepEqual(
-    (await readable(wal, 1, 1_000)).map((each) => each.term),
+    (await readExistingEntries(wal, 1, 1_000)).map((each) => each.term),
     [1, 2],
   );
   await wal.close();
@@ -159,23 +163,24 @@ test("entries cannot be read after they become durable if a queued write already
 
 test("a single write that is larger than a segment is stored completely", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
   const model = new LogModel();
-  const first = await open(files, dir, 2_048);
-  await write(first.wal, model, { from: 1, count: 3, term: 1, bytes: 50_000, vote: 1 });
-  await write(first.wal, model, { from: 4, count: 1, term: 1, bytes: 10, vote: 1 });
+  const first = await openTestWal(files, dir, 2_048);
+  await writeToLogAndModel(first.wal, model, { from: 1, count: 3, term: 1, bytes: 50_000, vote: 1 });
+  await writeToLogAndModel(first.wal, model, { from: 4, count: 1, term: 1, bytes: 10, vote: 1 });
   await first.wal.close();
-  const second = await open(files, dir, 2_048);
-  await check(second.wal, second.recovered, model);
+  const second = await openTestWal(files, dir, 2_048);
+  await assertLogMatchesModel(second.wal, second.recovered, model);
   await second.wal.close();
 });
 
 test("opening a log loads as many of the newest entries into memory as fit into tailBytes", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
   const model = new LogModel();
-  const { wal } = await open(files, dir, 2_048);
-  for (let i = 1; i <= 30; i++) await write(wal, model, { from: i, count: 1, term: 1, bytes: 100, vote: 0 });
+  const { wal } = await openTestWal(files, dir, 2_048);
+  for (let i = 1; i <= 30; i++)
+    await writeToLogAndModel(wal, model, { from: i, count: 1, term: 1, bytes: 100, vote: 0 });
   await wal.close();
   const held = 100 + logLimits.entryOverheadBytes;
   for (const [tailBytes, expected] of [
@@ -185,7 +190,7 @@ test("opening a log loads as many of the newest entries into memory as fit into 
     [30 * held, 30],
   ] as const) {
     const onFatal = (error: Error): never => assert.fail(error);
-    const again = await WriteAheadLog.open(new LogDirectory(dir, files), identity, {
+    const again = await WriteAheadLog.open(new LogDirectory(dir, files), testIdentity, {
       tailBytes,
       segmentBytes: 2_048,
       onFatal,
@@ -197,21 +202,21 @@ test("opening a log loads as many of the newest entries into memory as fit into 
 
 test("a write fails an assertion if it leaves a gap in the indexes, or if the log is closed", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
-  const { wal } = await open(files, dir, 2_048);
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
+  const { wal } = await openTestWal(files, dir, 2_048);
   assert.throws(() => wal.write({ entries: [entry(2, 1, 1)] }, () => {}), /does not continue/);
   await wal.close();
   assert.throws(() => wal.write({ entries: [] }, () => {}), /must be open/);
   files.die();
-  const { wal: another } = await open(files, dir, 2_048);
+  const { wal: another } = await openTestWal(files, dir, 2_048);
   const apart: Entry[] = [entry(1, 1, 1), entry(3, 1, 1)];
   assert.throws(() => another.write({ entries: apart }, () => {}), /consecutive/);
 });
 
 test("closing the write-ahead log waits for all pending writes", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
-  const { wal } = await open(files, dir, 2_048);
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
+  const { wal } = await openTestWal(files, dir, 2_048);
   let done = 0;
   for (let i = 1; i <= 50; i++) wal.write({ entries: [entry(i, 1 + (i % 3), 200)] }, () => done++);
   await wal.close();
@@ -221,10 +226,10 @@ test("closing the write-ahead log waits for all pending writes", async () => {
 for (const operation of ["pwrite", "fdatasync"] as const) {
   test(`a failed ${operation} is reported once as fatal, and no later write is acknowledged`, async () => {
     const files = new CrashFiles(seededRandom(1));
-    await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
+    await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 65_536 });
     const fatal: { code: string }[] = [];
     const heard = Promise.withResolvers<void>();
-    const { wal } = await WriteAheadLog.open(new LogDirectory(dir, files), identity, {
+    const { wal } = await WriteAheadLog.open(new LogDirectory(dir, files), testIdentity, {
       tailBytes: 1_000,
       segmentBytes: 65_536,
       onFatal: (error) => {
@@ -234,7 +239,7 @@ for (const operation of ["pwrite", "fdatasync"] as const) {
     });
     let done = 0;
     const ours: Step = { kind: "write", from: 1, count: 1, term: 1, bytes: 10, vote: 0 };
-    await run(wal, new LogModel(), ours);
+    await runStep(wal, new LogModel(), ours);
     files.fault = (called) => (called === operation ? new Error("EIO") : undefined);
     wal.write({ entries: [entry(2, 1, 10)] }, () => done++);
     await heard.promise;
@@ -251,9 +256,9 @@ for (const operation of ["pwrite", "fdatasync"] as const) {
 
 test("an I/O error while preallocating the next segment is reported as a fatal storage failure", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 4_096 });
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 4_096 });
   const heard = Promise.withResolvers<string>();
-  const { wal } = await WriteAheadLog.open(new LogDirectory(dir, files), identity, {
+  const { wal } = await WriteAheadLog.open(new LogDirectory(dir, files), testIdentity, {
     tailBytes: 1_000,
     segmentBytes: 4_096,
     onFatal: (error) => heard.resolve(error.code),
@@ -266,39 +271,41 @@ test("an I/O error while preallocating the next segment is reported as a fatal s
 
 test("opening a log directory fails if it is unformatted, or belongs to another replica, cluster or format version", async () => {
   const files = new CrashFiles(seededRandom(1));
-  const refusal = (who: typeof identity) =>
-    assert.rejects(open(files, dir, 2_048, who), { code: "wrong-data" });
-  await refusal(identity);
+  const refusal = (who: typeof testIdentity) =>
+    assert.rejects(openTestWal(files, dir, 2_048, who), { code: "wrong-data" });
+  await refusal(testIdentity);
   assert.equal(await isFormatted(new LogDirectory(dir, files)), false);
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
   assert.equal(await isFormatted(new LogDirectory(dir, files)), true);
-  await refusal({ ...identity, replica: replicaId(7) });
-  await refusal({ ...identity, cluster: "another" });
-  await assert.rejects(WriteAheadLog.format(new LogDirectory(dir, files), identity), { code: "wrong-data" });
+  await refusal({ ...testIdentity, replica: replicaId(7) });
+  await refusal({ ...testIdentity, cluster: "another" });
+  await assert.rejects(WriteAheadLog.format(new LogDirectory(dir, files), testIdentity), {
+    code: "wrong-data",
+  });
 
   const { writeRecord } = await import("./checked-record.ts");
-  await writeRecord(new LogDirectory(dir, files), "format.json", { version: 1, ...identity });
-  await refusal(identity);
+  await writeRecord(new LogDirectory(dir, files), "format.json", { version: 1, ...testIdentity });
+  await refusal(testIdentity);
 });
 
 test("formatting a log directory can be repeated after a crash, but is refused if the directory contains entries", async () => {
   for (let calls = 0; ; calls++) {
     const files = new CrashFiles(seededRandom(calls));
     const died = files.dieAfter(calls);
-    const formatted = WriteAheadLog.format(new LogDirectory(dir, files), identity, {
+    const formatted = WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, {
       segmentBytes: 2_048,
     }).then(() => "formatted");
     if ((await Promise.race([died, formatted])) === "formatted") break;
     files.losePower();
     if (!(await isFormatted(new LogDirectory(dir, files)))) {
-      await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
+      await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
     }
-    const { wal, recovered } = await open(files, dir, 2_048);
-    await check(wal, recovered, new LogModel());
-    await write(wal, new LogModel(), { from: 1, count: 1, term: 1, bytes: 1, vote: 0 });
+    const { wal, recovered } = await openTestWal(files, dir, 2_048);
+    await assertLogMatchesModel(wal, recovered, new LogModel());
+    await writeToLogAndModel(wal, new LogModel(), { from: 1, count: 1, term: 1, bytes: 1, vote: 0 });
     await wal.close();
     await files.remove(join(dir, "format.json"));
-    await assert.rejects(WriteAheadLog.format(new LogDirectory(dir, files), identity), {
+    await assert.rejects(WriteAheadLog.format(new LogDirectory(dir, files), testIdentity), {
       code: "wrong-data",
     });
   }
@@ -306,14 +313,14 @@ test("formatting a log directory can be repeated after a crash, but is refused i
 
 test("a write of only the term and vote survives a power failure", async () => {
   const files = new CrashFiles(seededRandom(1));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
-  const { wal } = await open(files, dir, 2_048);
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes: 2_048 });
+  const { wal } = await openTestWal(files, dir, 2_048);
   await new Promise<void>((resolve) => {
     wal.write({ hardState: { term: term(4), votedFor: replicaId(2) }, entries: [] }, () => {});
     wal.write({ hardState: { term: term(5), votedFor: undefined }, entries: [] }, resolve);
   });
   files.losePower();
-  const { wal: again, recovered } = await open(files, dir, 2_048);
+  const { wal: again, recovered } = await openTestWal(files, dir, 2_048);
   assert.deepEqual(recovered.hardState, { term: 5, votedFor: undefined });
   await again.close();
 });

@@ -33,7 +33,7 @@ import { initializeIncarnation } from "./incarnation.ts";
 import type { LogDirectory } from "./log-directory.ts";
 import type { LogState } from "./log-state.ts";
 import { readEntries, readTail } from "./read-entries.ts";
-import { cutFileName, recover } from "./recover.ts";
+import { cutFileName, recoverLog } from "./recover.ts";
 import type { GroupPosition } from "./scan.ts";
 import { segmentName, type WalIdentity } from "./segment-format.ts";
 import { defaultSegmentBytes, type Segment } from "./segments.ts";
@@ -47,11 +47,11 @@ export class WriteAheadLog {
    * Retries operations while the disk is full, for the log and for the small files beside it. It is closed together
    * with the log.
    */
-  readonly space: DiskSpaceWaiter;
+  readonly diskSpaceWaiter: DiskSpaceWaiter;
   readonly #directory: LogDirectory;
   readonly #options: WalOptions;
   /** The entries and segments on disk, and the memberships as of the newest write. */
-  readonly #log: LogState;
+  readonly #logState: LogState;
   readonly #queue: GroupQueue;
   readonly #writer: GroupWriter;
   readonly #compactor: Compactor;
@@ -60,7 +60,7 @@ export class WriteAheadLog {
   #baseIndex: LogIndex;
   #lastIndex: LogIndex;
   #state: "open" | "closed" | "failed" = "open";
-  #reportedRoom = true;
+  #lastReportedHasRoom = true;
 
   private constructor(
     directory: LogDirectory,
@@ -70,17 +70,18 @@ export class WriteAheadLog {
     segment: Segment,
   ) {
     const { segmentBytes = defaultSegmentBytes, keptBytes = 0, retryLater } = options;
-    this.space = new DiskSpaceWaiter(retryLater);
+    this.diskSpaceWaiter = new DiskSpaceWaiter(retryLater);
     this.#directory = directory;
     this.#options = options;
-    this.#log = log;
+    this.#logState = log;
     this.#baseIndex = log.base.index;
     this.#lastIndex = log.lastIndex;
     this.#queue = new GroupQueue(log.hardState);
-    this.#compactor = new Compactor(directory, log, this.space, keptBytes);
+    this.#compactor = new Compactor(directory, log, this.diskSpaceWaiter, keptBytes);
     const events = {
-      durable: (group: Group, number: number, place: GroupPosition) => this.#durable(group, number, place),
-      spaceMayHaveChanged: () => this.#reportRoom(),
+      durable: (group: Group, number: number, place: GroupPosition) =>
+        this.#onGroupDurable(group, number, place),
+      spaceMayHaveChanged: () => this.#reportRoomChange(),
       failed: (error: OperatingFailure) => {
         this.#state = "failed";
         options.onFatal(error);
@@ -94,7 +95,7 @@ export class WriteAheadLog {
       segment,
       place,
       this.#queue,
-      this.space,
+      this.diskSpaceWaiter,
       events,
     );
   }
@@ -134,7 +135,7 @@ export class WriteAheadLog {
     options: WalOptions,
   ): Promise<{ readonly wal: WriteAheadLog; readonly recovered: RecoveredLog }> {
     const { recovering } = await checkFormat(directory, identity);
-    const log = await recover(directory, identity);
+    const log = await recoverLog(directory, identity);
     const tail = await readTail(directory, log.index, options.tailBytes);
     const file = await directory.open(segmentName(log.segment));
     const segment = { number: log.segment, file, bytes: await file.size() };
@@ -156,11 +157,11 @@ export class WriteAheadLog {
 
   get stats(): WalStats {
     return {
-      firstIndex: this.#log.index.firstIndex,
-      bytes: this.#log.segments.bytes,
-      segments: this.#writer.segment + 1 - this.#log.base.segment,
+      firstIndex: this.#logState.index.firstIndex,
+      bytes: this.#logState.segments.bytes,
+      segments: this.#writer.segment + 1 - this.#logState.base.segment,
       syncs: this.#writer.syncs,
-      writes: this.#writer.durations.counts(),
+      writes: this.#writer.writeDurations.counts(),
     };
   }
 
@@ -177,8 +178,8 @@ export class WriteAheadLog {
    * Whether `bytes` of entries, including headers, can still be written on a full disk while leaving enough space for
    * votes.
    */
-  fits(bytes: number): boolean {
-    return this.#writer.fits(bytes);
+  fitsInReserve(bytes: number): boolean {
+    return this.#writer.fitsInReserve(bytes);
   }
 
   /**
@@ -195,12 +196,12 @@ export class WriteAheadLog {
         () =>
           `entry ${first.index} does not continue a log of the entries after ${this.#baseIndex} up to ${this.#lastIndex}`,
       );
-      this.#log.index.truncate(first.index);
+      this.#logState.index.truncate(first.index);
       this.#lastIndex = logIndex(first.index + write.entries.length - 1);
-      this.#log.memberships.truncate(first.index);
+      this.#logState.memberships.truncate(first.index);
       for (const { kind, index, payload } of write.entries)
         if (kind === "membership")
-          this.#log.memberships.add({ from: index, members: decodeMembership(payload) });
+          this.#logState.memberships.add({ from: index, members: decodeMembership(payload) });
     }
     this.#queue.add(write, done);
     this.#writer.schedule();
@@ -225,9 +226,9 @@ export class WriteAheadLog {
       );
       this.#baseIndex = base.index;
       this.#lastIndex = base.index;
-      this.#log.index.truncate(this.#log.index.firstIndex);
-      this.#log.memberships.clear();
-      if (members !== undefined) this.#log.memberships.add({ from: base.index, members });
+      this.#logState.index.truncate(this.#logState.index.firstIndex);
+      this.#logState.memberships.clear();
+      if (members !== undefined) this.#logState.memberships.add({ from: base.index, members });
       // A replica that installs a snapshot of a later term has thereby seen that term.
       const { term } = base;
       const newest = hardState.term < term ? { term, votedFor: undefined } : hardState;
@@ -244,14 +245,14 @@ export class WriteAheadLog {
    * or a reset, or on a full disk; the caller should try again later. Throws `WalDamaged` if it finds corrupt data.
    */
   async compact(through: LogIndex): Promise<LogBase | undefined> {
-    if (this.#state !== "open" || this.#queue.resets > 0) return undefined;
+    if (this.#state !== "open" || this.#queue.pendingResetCount > 0) return undefined;
     try {
       const base = await this.#compactor.compact(through);
       // The log's start has not moved if the deleted segments held only terms and votes, or if a reset has overtaken
       // the compaction.
       if (base === undefined || base.index <= this.#baseIndex) return undefined;
       this.#baseIndex = base.index;
-      this.#log.memberships.compact(base.index);
+      this.#logState.memberships.compact(base.index);
       return base;
     } catch (error) {
       if (error instanceof WalDamaged) throw error;
@@ -266,7 +267,7 @@ export class WriteAheadLog {
    * Throws `WalDamaged` if data was corrupted since startup.
    */
   read(from: LogIndex, maxBytes: number): Promise<readonly Entry[] | undefined> {
-    return readEntries(this.#directory, this.#log.index, from, maxBytes);
+    return readEntries(this.#directory, this.#logState.index, from, maxBytes);
   }
 
   /**
@@ -298,13 +299,13 @@ export class WriteAheadLog {
     await this.#writer.close();
   }
 
-  #durable(group: Group, segment: number, place: GroupPosition): Promise<boolean> | undefined {
-    this.#log.segments.add(segment, group.length, group.entries > 0 ? group.first : undefined);
+  #onGroupDurable(group: Group, segment: number, place: GroupPosition): Promise<boolean> | undefined {
+    this.#logState.segments.add(segment, group.length, group.entries > 0 ? group.firstIndex : undefined);
     if (group.entries > 0) {
-      this.#log.index.add(group.first, logIndex(group.end - 1), segment, place);
+      this.#logState.index.add(group.firstIndex, logIndex(group.endIndex - 1), segment, place);
       for (const later of this.#queue.waiting) {
-        if (later.base !== undefined) this.#log.index.truncate(this.#log.index.firstIndex);
-        else if (later.entries > 0) this.#log.index.truncate(later.first);
+        if (later.base !== undefined) this.#logState.index.truncate(this.#logState.index.firstIndex);
+        else if (later.entries > 0) this.#logState.index.truncate(later.firstIndex);
       }
     }
     // If this group ends a log reset, perform the reset now. Later writes belong to the new log, so they wait for the
@@ -312,11 +313,11 @@ export class WriteAheadLog {
     return group.base === undefined ? undefined : this.#compactor.reset(group.base, this.#writer.sequence);
   }
 
-  #reportRoom(): void {
+  #reportRoomChange(): void {
     queueMicrotask(() => {
       const { hasRoom } = this;
-      if (hasRoom === this.#reportedRoom || this.#state !== "open") return;
-      this.#reportedRoom = hasRoom;
+      if (hasRoom === this.#lastReportedHasRoom || this.#state !== "open") return;
+      this.#lastReportedHasRoom = hasRoom;
       this.#options.onRoom?.(hasRoom);
     });
   }

@@ -18,23 +18,23 @@ import { itemId, logIndex, term } from "../../lib/units.ts";
 import { StoredRowCache } from "../../market/state/stored-rows.ts";
 import { type ArchiveStatus, archiveLagMaxMs, mergeArchiveStatuses } from "../../protocol/archive.ts";
 import type { LogEntry } from "../../replication/log/port.ts";
-import { backUp, origin } from "../backup/backup.test-support.ts";
+import { backUp, sampleOrigin } from "../backup/backup.test-support.ts";
 import type { BackupOutput } from "../backup/backup-writer.ts";
-import type { Contents } from "../backup/metadata.ts";
+import type { BackupContents } from "../backup/metadata.ts";
 import { openSource } from "../state-copy/copy.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { sampleDefinition, sampleKey } from "../store/sample-entries.test-support.ts";
-import { takeInventory } from "./maintenance/inventory.ts";
+import { listArchiveInventory } from "./maintenance/inventory.ts";
 import { maintainArchive } from "./maintenance/maintain-archive.ts";
 import { MemoryObjects } from "./objects/objects.test-support.ts";
 import type { MarketObjects } from "./objects/objects.ts";
-import { findIntactCopy, replay } from "./restore/replay.ts";
+import { findIntactCopy, replayArchive } from "./restore/replay.ts";
 import { Archiver, type ArchiverHost } from "./shipping/archiver.ts";
 
 const stepMs = 200;
 
 /** Whether the status claims that the archive can be restored, and lacks at most the last five seconds. */
-export const isHealthy = ({ isRestorable, problem, lagMs }: ArchiveStatus): boolean =>
+export const isArchiveHealthy = ({ isRestorable, problem, lagMs }: ArchiveStatus): boolean =>
   isRestorable === true && problem === undefined && lagMs <= archiveLagMaxMs;
 
 export class SimulatedMarket {
@@ -44,21 +44,21 @@ export class SimulatedMarket {
   /** While this is true, the market commits ticks instead of orders. */
   isIdle = false;
   readonly #t: TestContext;
-  readonly #storageOf: (replica: number) => MarketObjects;
+  readonly #storageForReplica: (replica: number) => MarketObjects;
   readonly #market = emptyMarket();
   readonly #rows = new StoredRowCache(schema);
   readonly #store = openMemoryStore();
   readonly #entries: LogEntry[] = [];
   readonly #orderTimes: number[] = [];
   /** The shippers and archivers that are still waiting for a storage request, and so must not be polled again. */
-  readonly #busy = new Set<unknown>();
+  readonly #busyWorkers = new Set<unknown>();
   #term = 0;
-  #compacted = 0;
+  #compactedThrough = 0;
 
   constructor(t: TestContext, storageOf: (replica: number) => MarketObjects) {
     t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
     this.#t = t;
-    this.#storageOf = storageOf;
+    this.#storageForReplica = storageOf;
     this.#commit({ kind: "found", rules: latestRules, definition: sampleDefinition });
     this.restart(0, 1, 2);
   }
@@ -85,7 +85,7 @@ export class SimulatedMarket {
 
   /** Compacts the log: drops the entries that every replica knows to be archived. */
   compact(): void {
-    this.#compacted = Math.min(...this.archivers.map(({ shipper }) => shipper.cursor)) - 1;
+    this.#compactedThrough = Math.min(...this.archivers.map(({ shipper }) => shipper.cursor)) - 1;
   }
 
   changeLeader(): void {
@@ -95,10 +95,16 @@ export class SimulatedMarket {
   /** Restarts the archivers of these replicas as if they had been killed. */
   restart(...replicas: number[]): void {
     for (const replica of replicas) {
-      const ports = { objects: this.#storageOf(replica), notes: this.notes, now: () => Date.now() };
+      const ports = { objects: this.#storageForReplica(replica), notes: this.notes, now: () => Date.now() };
       const config = { location: "archive", keepDays: 1 };
-      const maintenance = { ...ports, ...config, folder: "archive/c", origin, takeBackup: this.#backUp };
-      this.archivers[replica] = new Archiver(config, this.#hostOf(replica), {
+      const maintenance = {
+        ...ports,
+        ...config,
+        folder: "archive/c",
+        origin: sampleOrigin,
+        takeBackup: this.#backUp,
+      };
+      this.archivers[replica] = new Archiver(config, this.#createHost(replica), {
         ...ports,
         runMaintenance: (run) => maintainArchive({ ...maintenance, ...run }),
       });
@@ -125,16 +131,16 @@ export class SimulatedMarket {
   /**
    * Advances the clock by `ms`, by default to the next regular maintenance, and then runs the market for five seconds.
    */
-  async skip(ms = 15 * 60_000): Promise<void> {
+  async skipAhead(ms = 15 * 60_000): Promise<void> {
     this.#t.mock.timers.tick(ms);
     await this.run(5);
   }
 
   async #unlessBusy(worker: unknown, work: () => Promise<void>): Promise<void> {
-    if (this.#busy.has(worker)) return;
-    this.#busy.add(worker);
+    if (this.#busyWorkers.has(worker)) return;
+    this.#busyWorkers.add(worker);
     await work();
-    this.#busy.delete(worker);
+    this.#busyWorkers.delete(worker);
   }
 
   #nextOrder(): Command {
@@ -152,7 +158,7 @@ export class SimulatedMarket {
     for (const { shipper } of this.archivers) shipper.add(index, !this.isIdle);
   }
 
-  readonly #backUp = async (output: BackupOutput): Promise<Contents> => {
+  readonly #backUp = async (output: BackupOutput): Promise<BackupContents> => {
     const source = await openSource(this.#t, 1, this.#store, { partBytes: 1e6, rangeBytes: 1e5 });
     try {
       return await backUp(output, [source]);
@@ -161,7 +167,7 @@ export class SimulatedMarket {
     }
   };
 
-  #hostOf(replica: number): ArchiverHost {
+  #createHost(replica: number): ArchiverHost {
     const entries = this.#entries;
     const leadership = () => ({ term: this.#term, leading: this.#term % 3 === replica });
     const log = {
@@ -171,7 +177,7 @@ export class SimulatedMarket {
       get lastIndex() {
         return entries.length;
       },
-      read: async (from: number) => (from <= this.#compacted ? undefined : entries.slice(from - 1)),
+      read: async (from: number) => (from <= this.#compactedThrough ? undefined : entries.slice(from - 1)),
     } as unknown as ArchiverHost["log"];
     return {
       ...{
@@ -193,10 +199,10 @@ export class SimulatedMarket {
  * Restores the archive's newest state, verifying the state hashes, and returns its number of orders. Returns -1 if the
  * restore fails.
  */
-export async function restoredOrders(objects: MarketObjects): Promise<number> {
-  const archive = { objects, inventory: await takeInventory(objects) };
+export async function countRestoredOrders(objects: MarketObjects): Promise<number> {
+  const archive = { objects, inventory: await listArchiveInventory(objects) };
   const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, () => {});
   if (copy === undefined) return -1;
-  const { market, problem } = await replay(archive, copy, Number.POSITIVE_INFINITY, openMemoryStore());
+  const { market, problem } = await replayArchive(archive, copy, Number.POSITIVE_INFINITY, openMemoryStore());
   return problem === undefined ? market.nextOrder : -1;
 }

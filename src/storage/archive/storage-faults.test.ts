@@ -7,21 +7,21 @@ import { type TestContext, test } from "node:test";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../lib/random.ts";
 import { MemoryObjects } from "./objects/objects.test-support.ts";
-import { ArchiveFailure, keysOf, type MarketObjects } from "./objects/objects.ts";
-import { isHealthy, restoredOrders, SimulatedMarket } from "./simulated-market.test-support.ts";
+import { ArchiveFailure, listKeys, type MarketObjects } from "./objects/objects.ts";
+import { countRestoredOrders, isArchiveHealthy, SimulatedMarket } from "./simulated-market.test-support.ts";
 
 const firstSeed = Number(process.env.BAZAAR_TEST_SEED ?? 1);
-const seeds = byDepth(3, 4, 100);
-const faults = ["lost", "truncated", "slow", "refused", "reset"] as const;
-type Fault = (typeof faults)[number];
+const seedCount = byDepth(3, 4, 100);
+const faultKinds = ["lost", "truncated", "slow", "refused", "reset"] as const;
+type Fault = (typeof faultKinds)[number];
 
-const half = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, bytes.length >> 1);
+const firstHalf = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, bytes.length >> 1);
 
 /**
  * Wraps a storage with injected faults. A lost or truncated write reports success. A reset write reports failure, but
  * takes effect.
  */
-function faulty(
+function withInjectedFaults(
   objects: MarketObjects,
   draw: (key: string) => Fault | undefined,
   wait: () => Promise<void>,
@@ -38,16 +38,16 @@ function faulty(
       request(key, async (fault) => {
         // Do not delay a copy's `alive-` heartbeat objects, because the market does not await those writes.
         if (fault === "slow" && !key.includes("/alive-")) await wait();
-        if (fault !== "lost") await objects.put(key, fault === "truncated" ? half(bytes) : bytes);
+        if (fault !== "lost") await objects.put(key, fault === "truncated" ? firstHalf(bytes) : bytes);
       }),
     get: (key) =>
       request(key, (fault) =>
-        objects.get(key).then((bytes) => (fault === "truncated" ? half(bytes) : bytes)),
+        objects.get(key).then((bytes) => (fault === "truncated" ? firstHalf(bytes) : bytes)),
       ),
     delete: (key) => request(key, () => objects.delete(key)),
     async *list(folder, after) {
       yield* await request(folder, async (fault) => {
-        const keys = await keysOf(objects, folder, after);
+        const keys = await listKeys(objects, folder, after);
         if (fault === "slow") await wait();
         return keys;
       });
@@ -55,12 +55,12 @@ function faulty(
   };
 }
 
-async function history(t: TestContext, seed: number, seen: Set<string>): Promise<void> {
+async function runFaultScenario(t: TestContext, seed: number, seen: Set<string>): Promise<void> {
   const random = seededRandom(seed);
   const pick = <Value>(values: readonly Value[]): Value =>
     values[integerBetween(random, 0, values.length - 1)] as Value;
   const objects = new MemoryObjects();
-  let [rate, kinds, slowLeft] = [0, faults as readonly Fault[], 0];
+  let [rate, kinds, slowLeft] = [0, faultKinds as readonly Fault[], 0];
   const requests = new Map<string, number>();
   // Give each object key its own random sequence of faults, so that the order in which concurrent reads finish does not
   // matter. Random ids within the keys are left out.
@@ -76,26 +76,27 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
   };
   const judge = async (): Promise<void> => {
     const { status } = market;
-    const isGreen = isHealthy(status);
+    const isGreen = isArchiveHealthy(status);
     seen.add(isGreen ? "restored" : "reported");
-    if (isGreen) assert.ok((await restoredOrders(objects)) >= market.promisedOrders, JSON.stringify(status));
+    if (isGreen)
+      assert.ok((await countRestoredOrders(objects)) >= market.promisedOrders, JSON.stringify(status));
   };
   const wait = async (): Promise<void> => {
     if (slowLeft-- > 0) await market.run(pick([1, 3, 7]));
   };
-  const market = new SimulatedMarket(t, () => faulty(objects, draw, wait));
+  const market = new SimulatedMarket(t, () => withInjectedFaults(objects, draw, wait));
 
   // First inject each kind of fault on its own into a healthy archive. Mixed with other faults, an undetected one could
   // be masked, because the market would report trouble anyway.
-  for (const fault of faults) {
+  for (const fault of faultKinds) {
     rate = 0;
-    await market.skip();
+    await market.skipAhead();
     [rate, kinds, slowLeft] = [0.3, [fault], 1];
     await market.run(6);
     await judge();
   }
   for (let run = 0; run < 6; run++) {
-    [rate, kinds, slowLeft] = [pick([0.02, 0.1, 0.3, 1]), pick([faults, [pick(faults)]]), 2];
+    [rate, kinds, slowLeft] = [pick([0.02, 0.1, 0.3, 1]), pick([faultKinds, [pick(faultKinds)]]), 2];
     if (random() < 0.5) market.compact();
     if (random() < 0.3) market.changeLeader();
     if (random() < 0.3) market.restart(pick([0, 1, 2]));
@@ -105,18 +106,18 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
     // An object that is corrupted after it was written is detected at a restart, or by the next verification pass.
     const [key, bytes] = pick([...objects.stored].slice(-12));
     if (random() < 0.5) objects.stored.delete(key);
-    else objects.stored.set(key, half(bytes));
+    else objects.stored.set(key, firstHalf(bytes));
     if (random() < 0.5) market.restart(0, 1, 2);
-    else await market.skip(24 * 60 * 60_000);
+    else await market.skipAhead(24 * 60 * 60_000);
     await market.run(1);
     await judge();
   }
   rate = 0;
   await market.run(2);
-  await market.skip();
-  await market.skip();
+  await market.skipAhead();
+  await market.skipAhead();
   assert.ok(
-    market.archivers.every(({ status }) => isHealthy(status)),
+    market.archivers.every(({ status }) => isArchiveHealthy(status)),
     "the archive recovers by itself",
   );
   await judge();
@@ -124,12 +125,12 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
 
 test("under random storage faults, either the archive can be restored or the market reports that it cannot", async (t) => {
   const seen = new Set<string>();
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++)
+  for (let seed = firstSeed; seed < firstSeed + seedCount; seed++)
     await t.test(
       `the archive is restorable or reported as unhealthy, under the storage faults of BAZAAR_TEST_SEED=${seed}`,
-      (part) => history(part, seed, seen),
+      (part) => runFaultScenario(part, seed, seen),
     );
   // Check that every fault and both outcomes occurred, but only for the default seeds: other seeds may never draw some
   // kind of fault.
-  if (firstSeed === 1) assert.deepEqual([...seen].sort(), [...faults, "reported", "restored"].sort());
+  if (firstSeed === 1) assert.deepEqual([...seen].sort(), [...faultKinds, "reported", "restored"].sort());
 });

@@ -3,24 +3,24 @@ import { setImmediate } from "node:timers/promises";
 import { present } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
-import type { Identity } from "../sqlite/file/database.ts";
+import type { ReplicaIdentity } from "../sqlite/file/database.ts";
 import { openFileSnapshot } from "../sqlite/file-snapshot.ts";
 import type { Snapshot } from "../store/port.ts";
 import { type BackupOutput, BackupWriter } from "./backup-writer.ts";
-import type { Contents, Origin } from "./metadata.ts";
+import type { BackupContents, MarketOrigin } from "./metadata.ts";
 
-const rangeBytes = 512 * 1024;
+const bytesPerRead = 512 * 1024;
 
 /**
  * Writes a backup of the database in `directory` to `output`. Rejects with `CommandFailure`, with the error that
  * `output` throws, or with the abort reason of `signal`.
  */
 export async function backUpFiles(
-  { directory, identity }: { readonly directory: string; readonly identity: Identity },
-  origin: Origin,
+  { directory, identity }: { readonly directory: string; readonly identity: ReplicaIdentity },
+  origin: MarketOrigin,
   output: BackupOutput,
   signal: AbortSignal,
-): Promise<Contents> {
+): Promise<BackupContents> {
   let snapshot: Snapshot | undefined;
   try {
     snapshot = await openFileSnapshot(directory, identity);
@@ -31,7 +31,7 @@ export async function backUpFiles(
         // Yield to the event loop, so that signal handlers can run.
         await setImmediate();
         signal.throwIfAborted();
-        const range = await snapshot.rows(table, writer.progress[table], rangeBytes);
+        const range = await snapshot.rows(table, writer.progress[table], bytesPerRead);
         // An encoded range begins with its number of rows, so 0 means that the table is exhausted.
         if (range[0] === 0) break;
         await writer.add(table, range);

@@ -7,17 +7,17 @@ import { join } from "node:path";
 import { apply } from "../../app/schema.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import type { LogEntry } from "../../replication/log/port.ts";
-import type { Identity } from "../sqlite/file/database.ts";
+import type { ReplicaIdentity } from "../sqlite/file/database.ts";
 import { copyStore } from "../sqlite/file/duplicate-store.ts";
 import { type LoadedStore, openSqliteStore } from "../sqlite/open-sqlite-store.ts";
-import { loadKnownRows, readBatch } from "../store/entry-input.ts";
+import { loadRowsForEntries, readBatch } from "../store/entry-input.ts";
 import { backUpFiles } from "./back-up-files.ts";
 import type { BackupOutput } from "./backup-writer.ts";
-import type { Contents, Origin } from "./metadata.ts";
+import type { BackupContents, MarketOrigin } from "./metadata.ts";
 
-interface LoggedReplica {
+interface ReplicaWithLog {
   readonly directory: string;
-  readonly identity: Identity;
+  readonly identity: ReplicaIdentity;
   /** Calls `each` with the log's entries, starting at index `from`. Resolves to the last entry that was compacted. */
   read(from: number, each: (entry: LogEntry) => boolean): Promise<{ readonly index: number }>;
 }
@@ -27,12 +27,12 @@ interface LoggedReplica {
  * the same errors as `backUpFiles`.
  */
 export async function backUpWithLog(
-  replica: LoggedReplica,
+  replica: ReplicaWithLog,
   parent: string,
-  origin: Origin,
+  origin: MarketOrigin,
   output: BackupOutput,
   signal: AbortSignal,
-): Promise<Contents> {
+): Promise<BackupContents> {
   const { identity } = replica;
   const directory = await mkdtemp(join(parent, "bazaar-backup-"));
   try {
@@ -53,7 +53,7 @@ export async function backUpWithLog(
       onFull: () => failed.reject(noRoom),
     });
     try {
-      await Promise.race([applyLog(replica, loaded, signal), failed.promise]);
+      await Promise.race([applyRemainingLog(replica, loaded, signal), failed.promise]);
     } finally {
       await loaded.store.close();
     }
@@ -63,7 +63,11 @@ export async function backUpWithLog(
   }
 }
 
-async function applyLog(replica: LoggedReplica, loaded: LoadedStore, signal: AbortSignal): Promise<void> {
+async function applyRemainingLog(
+  replica: ReplicaWithLog,
+  loaded: LoadedStore,
+  signal: AbortSignal,
+): Promise<void> {
   const { store, stored, market } = loaded;
   const entries: LogEntry[] = [];
   const base = await replica.read(stored.index + 1, (entry) => {
@@ -79,7 +83,7 @@ async function applyLog(replica: LoggedReplica, loaded: LoadedStore, signal: Abo
   for (const { index, term, payload } of entries) {
     signal.throwIfAborted();
     const batch = readBatch(payload, index);
-    store.append(index, term, apply(market, batch, await loadKnownRows(loaded, [{ batch }])).rows);
+    store.append(index, term, apply(market, batch, await loadRowsForEntries(loaded, [{ batch }])).rows);
     await store.waitForCapacity();
   }
   await store.flush();

@@ -16,7 +16,7 @@ import type { Counters } from "../../market/values/counters.ts";
 import type { CopyProgress, IncomingCopy } from "../store/port.ts";
 import { type AppendOnlyTable, readRange, rowFormats } from "../store/row-ranges.ts";
 import { ChunkEncoder, type ChunkKind } from "./chunks.ts";
-import { type Contents, type Origin, writeJson } from "./metadata.ts";
+import { type BackupContents, encodeMetadata, type MarketOrigin } from "./metadata.ts";
 
 /** Approximate size of one chunk of the state. */
 const statePartBytes = 1024 * 1024;
@@ -32,7 +32,7 @@ export interface BackupOutput {
  * Thrown when the rows written so far come from a different snapshot than the state, and do not fit it. No replica is
  * damaged: the caller should copy another snapshot.
  */
-export class RowsOfOtherState extends Error {
+export class RowsFromOtherSnapshot extends Error {
   override readonly name = "RowsOfOtherState";
 }
 
@@ -41,19 +41,19 @@ const zeroPerTable: CopyProgress = { orders: 0, cancellations: 0, journal: 0, an
 /** Writes one backup. If copying from one replica fails midway, copying from the next continues where it stopped. */
 export class BackupWriter implements IncomingCopy {
   readonly #output: BackupOutput;
-  readonly #origin: Origin;
-  readonly #chunks = new ChunkEncoder();
+  readonly #origin: MarketOrigin;
+  readonly #chunkEncoder = new ChunkEncoder();
   #started = false;
   /** The number of different snapshots that the rows written so far came from. */
-  #states = 0;
+  #snapshotCount = 0;
   /** The sum of the hashes of all rows written so far. */
-  #sum = new HashSum();
+  #rowHashSum = new HashSum();
   #progress: CopyProgress = zeroPerTable;
   /** The number of rows written so far. */
-  #counts = zeroPerTable;
-  #contents: Contents | undefined;
+  #rowCounts = zeroPerTable;
+  #contents: BackupContents | undefined;
 
-  constructor(output: BackupOutput, origin: Origin) {
+  constructor(output: BackupOutput, origin: MarketOrigin) {
     this.#output = output;
     this.#origin = origin;
   }
@@ -63,30 +63,30 @@ export class BackupWriter implements IncomingCopy {
   }
 
   /** A summary of the backup; `undefined` until it is complete. */
-  get contents(): Contents | undefined {
+  get contents(): BackupContents | undefined {
     return this.#contents;
   }
 
   /** Call this before each attempt to copy from a replica, whether the attempt starts or continues the backup. */
   async begin(): Promise<void> {
-    this.#states++;
+    this.#snapshotCount++;
     if (this.#started) return;
     this.#started = true;
-    await this.#output.write(this.#chunks.begin());
-    await this.#write("description", writeJson(this.#origin));
+    await this.#output.write(this.#chunkEncoder.begin());
+    await this.#writeChunk("description", encodeMetadata(this.#origin));
   }
 
   async add<Table extends AppendOnlyTable>(table: Table, range: Uint8Array): Promise<void> {
     const { hash } = rowFormats[table];
     const sum = new HashSum();
-    let count = this.#counts[table];
+    let count = this.#rowCounts[table];
     const cursor = readRange(table, range, this.#progress[table], (row) => {
       sum.add(hash(row));
       count++;
     });
-    await this.#write(table, range);
-    this.#sum.add(sum.value());
-    this.#counts = { ...this.#counts, [table]: count };
+    await this.#writeChunk(table, range);
+    this.#rowHashSum.add(sum.value());
+    this.#rowCounts = { ...this.#rowCounts, [table]: count };
     this.#progress = { ...this.#progress, [table]: cursor };
   }
 
@@ -98,17 +98,17 @@ export class BackupWriter implements IncomingCopy {
         `The market is still being bootstrapped: ${items.length} of its ${state.definition.itemCount} items are loaded. Back it up once \`up\` says that it is ready.`,
       );
     }
-    if (this.#isNewerThan(counters))
-      throw new RowsOfOtherState("the rows copied so far are newer than this replica's snapshot");
-    if (!this.#matches(state)) {
-      const states = this.#states;
+    if (this.#hasRowsNewerThan(counters))
+      throw new RowsFromOtherSnapshot("the rows copied so far are newer than this replica's snapshot");
+    if (!this.#matchesStateHash(state)) {
+      const states = this.#snapshotCount;
       await this.#restart(
         states > 1
           ? "A customer was erased while the backup was being written"
           : "The rows of the copied replica do not match its state hash",
       );
       if (states > 1)
-        throw new RowsOfOtherState(
+        throw new RowsFromOtherSnapshot(
           "a customer may have been erased between the snapshots that the backup copied",
         );
       throw new OperatingFailure(
@@ -119,27 +119,27 @@ export class BackupWriter implements IncomingCopy {
     for (const part of encodeState(schema, state, statePartBytes)) {
       // `encodeState` never splits the market's definition, so a part can be longer than a chunk.
       for (let from = 0; from < part.length; from += statePartBytes)
-        await this.#write("state", part.subarray(from, from + statePartBytes));
+        await this.#writeChunk("state", part.subarray(from, from + statePartBytes));
     }
-    const contents: Contents = {
+    const contents: BackupContents = {
       position: counters.position,
       rules: counters.rules,
       items: items.length,
-      ...this.#counts,
+      ...this.#rowCounts,
       index,
       term,
     };
-    await this.#write("end", writeJson(contents));
+    await this.#writeChunk("end", encodeMetadata(contents));
     this.#contents = contents;
   }
 
-  #isNewerThan({ nextOrder, position }: Counters): boolean {
+  #hasRowsNewerThan({ nextOrder, position }: Counters): boolean {
     const { orders, ...others } = this.#progress;
     return orders > nextOrder || Math.max(...Object.values(others)) > position;
   }
 
-  #matches(state: MarketState): boolean {
-    const sum = new HashSum(this.#sum.value());
+  #matchesStateHash(state: MarketState): boolean {
+    const sum = new HashSum(this.#rowHashSum.value());
     sum.add(hashOfRows(schema, state));
     return equalHash(sum.value(), state.counters.hash);
   }
@@ -147,14 +147,14 @@ export class BackupWriter implements IncomingCopy {
   /** Discards the backup and starts over after a hash mismatch, because it is unknown which rows are wrong. */
   async #restart(why: string): Promise<void> {
     await this.#output.restart(why);
-    this.#states = 0;
-    this.#sum = new HashSum();
-    this.#counts = zeroPerTable;
+    this.#snapshotCount = 0;
+    this.#rowHashSum = new HashSum();
+    this.#rowCounts = zeroPerTable;
     this.#progress = zeroPerTable;
     this.#started = false;
   }
 
-  async #write(kind: ChunkKind, bytes: Uint8Array): Promise<void> {
-    await this.#output.write(this.#chunks.chunk({ kind, bytes }));
+  async #writeChunk(kind: ChunkKind, bytes: Uint8Array): Promise<void> {
+    await this.#output.write(this.#chunkEncoder.chunk({ kind, bytes }));
   }
 }

@@ -6,11 +6,11 @@ import type { TestContext } from "node:test";
 import { logIndex } from "../../lib/units.ts";
 import { copierHello, type TestSource } from "../state-copy/copy.test-support.ts";
 import type { BackupOutput } from "./backup-writer.ts";
-import type { Contents, Origin } from "./metadata.ts";
+import type { BackupContents, MarketOrigin } from "./metadata.ts";
 import { type CheckedBackup, checkBackup } from "./restore.ts";
 import { type TakeBackupOptions, takeBackup } from "./take-backup.ts";
 
-export const origin: Origin = {
+export const sampleOrigin: MarketOrigin = {
   begun: "2026-12-19T12:00:00.000Z",
   market: "made up",
   cluster: copierHello.cluster,
@@ -45,10 +45,10 @@ export async function backUp(
   output: BackupOutput,
   sources: readonly TestSource[],
   options: Partial<TakeBackupOptions> = {},
-): Promise<Contents> {
+): Promise<BackupContents> {
   const addresses = sources.map(({ address }) => address);
   return await takeBackup({
-    origin,
+    origin: sampleOrigin,
     output,
     sources: () =>
       Promise.resolve({ atLeast: logIndex(1), followers: addresses.slice(0, -1), leader: addresses.at(-1) }),
@@ -59,13 +59,13 @@ export async function backUp(
   });
 }
 
-export interface BackupFile {
+export interface TempBackupFile {
   readonly path: string;
   change(bytes: Uint8Array): Promise<void>;
   check(): Promise<CheckedBackup>;
 }
 
-export async function fileOf(t: TestContext, bytes: Uint8Array): Promise<BackupFile> {
+export async function writeTempBackup(t: TestContext, bytes: Uint8Array): Promise<TempBackupFile> {
   const directory = await mkdtemp(join(tmpdir(), "bazaar-backup-"));
   t.after(() => rm(directory, { recursive: true }));
   const path = join(directory, "file");

@@ -9,28 +9,28 @@ import { logIndex } from "../../lib/units.ts";
 import { orderRow } from "../../market/tables/rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import {
+  decodeOrders,
   openSource,
-  ordersOf,
+  sampleStoreWith,
   sortedState,
-  storeOf,
   withAlteredSnapshots,
 } from "../state-copy/copy.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import type { Snapshot, Store } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
-import { backUp, fileOf, MemoryOutput, origin } from "./backup.test-support.ts";
+import { backUp, MemoryOutput, sampleOrigin, writeTempBackup } from "./backup.test-support.ts";
 import { fillStore } from "./restore.ts";
 
-const restoration = { backupPosition: 0, backupOrders: 0, resumedAfter: 5_000_000 };
+const sampleRestoration = { backupPosition: 0, backupOrders: 0, resumedAfter: 5_000_000 };
 
 /** Returns a store that was restored from these bytes. */
-async function restored(t: TestContext, bytes: Uint8Array): Promise<Store> {
-  const backup = await fileOf(t, bytes);
+async function restoreIntoNewStore(t: TestContext, bytes: Uint8Array): Promise<Store> {
+  const backup = await writeTempBackup(t, bytes);
   const checked = await backup.check();
   const store = openMemoryStore();
   const file = await open(backup.path);
   try {
-    await fillStore(file, checked, restoration, store);
+    await fillStore(file, checked, sampleRestoration, store);
   } finally {
     await file.close();
   }
@@ -38,7 +38,7 @@ async function restored(t: TestContext, bytes: Uint8Array): Promise<Store> {
 }
 
 /** Reads a store's state for comparison, leaving out the fields that a restore changes on purpose. */
-async function comparable(store: Store): Promise<unknown> {
+async function comparableState(store: Store): Promise<unknown> {
   const { state, index, term } = await store.load();
   const { sessions: _, counters, ...rest } = sortedState(state) as { sessions: unknown; counters: object };
   const webhooks = state && rowsIn(state, webhooksTable).map(({ claim: __, failure: ___, ...row }) => row);
@@ -50,14 +50,14 @@ async function comparable(store: Store): Promise<unknown> {
 }
 
 test("a backup contains the whole state, and a store restored from it passes its checks", async (t) => {
-  const model = storeOf(60);
+  const model = sampleStoreWith(60);
   const output = new MemoryOutput();
   const contents = await backUp(output, [await openSource(t, 1, model), await openSource(t, 2, model)]);
-  const store = await restored(t, output.bytes);
-  assert.deepEqual(await comparable(store), await comparable(model));
+  const store = await restoreIntoNewStore(t, output.bytes);
+  assert.deepEqual(await comparableState(store), await comparableState(model));
   assert.deepEqual((await store.digest()).problems, []);
   const { state, index } = await store.load();
-  assert.equal(state?.counters.position, restoration.resumedAfter);
+  assert.equal(state?.counters.position, sampleRestoration.resumedAfter);
   assert.ok(rowsIn(state, webhooksTable).length > 0);
   for (const { claim, failure } of rowsIn(state, webhooksTable))
     assert.deepEqual([claim, failure?.isFinal], [undefined, true], "webhooks wait until they are resumed");
@@ -68,11 +68,11 @@ test("a backup contains the whole state, and a store restored from it passes its
 });
 
 test("a restore closes every front-end session, so that requests sent in it after the backup are never executed", async (t) => {
-  const model = storeOf(60);
+  const model = sampleStoreWith(60);
   const output = new MemoryOutput();
   await backUp(output, [await openSource(t, 1, model)]);
   const before = (await model.load()).state;
-  const after = (await (await restored(t, output.bytes)).load()).state;
+  const after = (await (await restoreIntoNewStore(t, output.bytes)).load()).state;
   assert.ok((after?.sessions.length ?? 0) > 0);
   for (const session of after?.sessions ?? []) {
     assert.deepEqual(session.open, []);
@@ -82,7 +82,7 @@ test("a restore closes every front-end session, so that requests sent in it afte
 });
 
 /** Wraps a snapshot so that reading its orders fails after `ranges` successful reads. */
-function failingAfter(frozen: Snapshot, ranges: number): Snapshot {
+function snapshotFailingAfter(frozen: Snapshot, ranges: number): Snapshot {
   let left = ranges;
   return {
     ...frozen,
@@ -99,7 +99,7 @@ test("a backup is refused while a new market is still loading its initial items"
     const state = { ...rest, definition: { ...definition, itemCount: 5_000 } };
     return { ...frozen, state };
   };
-  const sources = [await openSource(t, 1, withAlteredSnapshots(storeOf(3), duringBootstrap))];
+  const sources = [await openSource(t, 1, withAlteredSnapshots(sampleStoreWith(3), duringBootstrap))];
   await assert.rejects(
     backUp(new MemoryOutput(), sources),
     /still being bootstrapped: \d+ of its 5000 items/,
@@ -107,25 +107,28 @@ test("a backup is refused while a new market is still loading its initial items"
 });
 
 test("when the replica being copied fails, the backup continues from the next replica without starting over", async (t) => {
-  const model = storeOf(60);
+  const model = sampleStoreWith(60);
   const dying = await openSource(
     t,
     1,
-    withAlteredSnapshots(model, (frozen) => failingAfter(frozen, 3)),
+    withAlteredSnapshots(model, (frozen) => snapshotFailingAfter(frozen, 3)),
   );
   const output = new MemoryOutput();
   await backUp(output, [dying, await openSource(t, 2, model), await openSource(t, 3, model)]);
   assert.equal(output.restarts, 0);
-  assert.deepEqual(await comparable(await restored(t, output.bytes)), await comparable(model));
+  assert.deepEqual(
+    await comparableState(await restoreIntoNewStore(t, output.bytes)),
+    await comparableState(model),
+  );
 });
 
 test("if the rows copied so far are newer than the next replica's snapshot, the backup finishes from a newer snapshot", async (t) => {
-  const older = storeOf(40);
-  const model = storeOf(70);
+  const older = sampleStoreWith(40);
+  const model = sampleStoreWith(70);
   const dying = await openSource(
     t,
     1,
-    withAlteredSnapshots(storeOf(60), (frozen) => ({
+    withAlteredSnapshots(sampleStoreWith(60), (frozen) => ({
       ...frozen,
       rows: (table, cursor, maxBytes) =>
         table === "orders"
@@ -144,17 +147,20 @@ test("if the rows copied so far are newer than the next replica's snapshot, the 
       }),
   });
   assert.equal(contents.index, 70);
-  assert.deepEqual(await comparable(await restored(t, output.bytes)), await comparable(model));
+  assert.deepEqual(
+    await comparableState(await restoreIntoNewStore(t, output.bytes)),
+    await comparableState(model),
+  );
 });
 
 test("if the copied rows do not match the state's hash, the backup starts over from another replica", async (t) => {
-  const model = storeOf(60);
+  const model = sampleStoreWith(60);
   const otherTimes = (frozen: Snapshot): Snapshot => ({
     ...frozen,
     rows: async (table, cursor, maxBytes) => {
       const range = await frozen.rows(table, cursor, maxBytes);
       if (table !== "orders") return range;
-      const later = ordersOf(range).map((order) => ({ ...order, at: order.at + 1 }));
+      const later = decodeOrders(range).map((order) => ({ ...order, at: order.at + 1 }));
       return encodeRange(later, orderRow.write, Number.POSITIVE_INFINITY);
     },
   });
@@ -166,11 +172,14 @@ test("if the copied rows do not match the state's hash, the backup starts over f
   });
   assert.equal(output.restarts, 1);
   assert.equal(warnings.length, 1);
-  assert.deepEqual(await comparable(await restored(t, output.bytes)), await comparable(model));
+  assert.deepEqual(
+    await comparableState(await restoreIntoNewStore(t, output.bytes)),
+    await comparableState(model),
+  );
 });
 
 test("a backup copies from the leader only after the followers have sent nothing for a set time", async (t) => {
-  const model = storeOf(30);
+  const model = sampleStoreWith(30);
   const refusing = await openSource(
     t,
     1,
@@ -191,7 +200,7 @@ test("a backup copies from the leader only after the followers have sent nothing
 });
 
 test("a backup fails after a timeout if no replica can be copied", async (t) => {
-  const gone = await openSource(t, 1, storeOf(3));
+  const gone = await openSource(t, 1, sampleStoreWith(3));
   await gone.close();
   const times = { followersMs: 50, allSourcesMs: 150 };
   await assert.rejects(
@@ -202,6 +211,6 @@ test("a backup fails after a timeout if no replica can be copied", async (t) => 
 
 test("a backup file records the name, cluster id and secret of the market that it came from", async (t) => {
   const output = new MemoryOutput();
-  await backUp(output, [await openSource(t, 1, storeOf(3))]);
-  assert.deepEqual((await (await fileOf(t, output.bytes)).check()).origin, origin);
+  await backUp(output, [await openSource(t, 1, sampleStoreWith(3))]);
+  assert.deepEqual((await (await writeTempBackup(t, output.bytes)).check()).origin, sampleOrigin);
 });

@@ -18,7 +18,7 @@ import { OperatingFailure } from "../../lib/failure.ts";
  * the journal.
  */
 const backupFormat = 2;
-const firstLine = (format: number): string => `bazaar backup ${format}\n`;
+const formatFirstLine = (format: number): string => `bazaar backup ${format}\n`;
 const firstLinePattern = /^bazaar backup ([0-9]{1,9})\n/;
 /** Length of the longest line that `firstLinePattern` matches. */
 const firstLineBytesMax = 24;
@@ -27,11 +27,11 @@ const headerBytes = 9;
 const hashBytes = 32;
 /** The maximum size of a chunk. Ranges of rows are far smaller, and a larger state is split into several chunks. */
 const chunkBytesMax = 64 * 1024 * 1024;
-/** How many bytes `readEnds` reads from the end of the file: enough for the `end` chunk and the hash before it. */
+/** How many bytes `readFirstAndLastChunks` reads from the end of the file: enough for the `end` chunk and the hash before it. */
 const tailBytes = 1024;
 
-const kinds = ["description", "orders", "cancellations", "answers", "state", "end", "journal"] as const;
-export type ChunkKind = (typeof kinds)[number];
+const chunkKinds = ["description", "orders", "cancellations", "answers", "state", "end", "journal"] as const;
+export type ChunkKind = (typeof chunkKinds)[number];
 
 export interface Chunk {
   readonly kind: ChunkKind;
@@ -56,7 +56,7 @@ export class BackupDamaged extends OperatingFailure {
   }
 }
 
-function hashOf(...parts: readonly Uint8Array[]): Uint8Array {
+function sha256(...parts: readonly Uint8Array[]): Uint8Array {
   const hash = createHash("sha256");
   for (const part of parts) hash.update(part);
   return hash.digest();
@@ -64,12 +64,12 @@ function hashOf(...parts: readonly Uint8Array[]): Uint8Array {
 
 /** Encodes a backup file, chunk by chunk. */
 export class ChunkEncoder {
-  #last: Uint8Array = new Uint8Array(0);
+  #previousHash: Uint8Array = new Uint8Array(0);
 
   /** Starts a backup file, and returns its first line. Any earlier state of the encoder is reset. */
   begin(): Uint8Array {
-    const line = Buffer.from(firstLine(backupFormat));
-    this.#last = hashOf(line);
+    const line = Buffer.from(formatFirstLine(backupFormat));
+    this.#previousHash = sha256(line);
     return line;
   }
 
@@ -77,11 +77,11 @@ export class ChunkEncoder {
     assert(bytes.length <= chunkBytesMax, () => `a chunk of ${bytes.length} bytes exceeds the limit`);
     const packed = deflateRawSync(bytes, { level: constants.Z_BEST_SPEED });
     const header = Buffer.alloc(headerBytes);
-    header.writeUInt8(kinds.indexOf(kind));
+    header.writeUInt8(chunkKinds.indexOf(kind));
     header.writeUInt32LE(packed.length, 1);
     header.writeUInt32LE(bytes.length, 5);
-    this.#last = hashOf(this.#last, header, packed);
-    return Buffer.concat([header, packed, this.#last]);
+    this.#previousHash = sha256(this.#previousHash, header, packed);
+    return Buffer.concat([header, packed, this.#previousHash]);
   }
 }
 
@@ -117,7 +117,7 @@ function checkFirstLine(start: Buffer): Buffer {
 export async function* readChunks(file: BackupFile): AsyncGenerator<Chunk, void> {
   const { size } = await file.stat();
   const line = checkFirstLine(await readAt(file, size, 0, firstLineBytesMax));
-  let last = hashOf(line);
+  let last = sha256(line);
   for (let from = line.length; ; ) {
     const incomplete = new BackupDamaged(
       `The backup is truncated or damaged: there is no complete chunk at byte ${from} of ${size}.`,
@@ -128,13 +128,13 @@ export async function* readChunks(file: BackupFile): AsyncGenerator<Chunk, void>
     const end = hashAt + hashBytes;
     if (end > size) throw incomplete;
     const packed = await readAt(file, size, from + headerBytes, hashAt - from - headerBytes);
-    last = hashOf(last, header, packed);
+    last = sha256(last, header, packed);
     if (!(await readAt(file, size, hashAt, hashBytes)).equals(last)) {
       throw new BackupDamaged(
         `The backup is damaged: bytes ${from} to ${end} of ${size} do not match their checksum.`,
       );
     }
-    const chunk = unpack(header, packed, from);
+    const chunk = unpackChunk(header, packed, from);
     const ends = chunk.kind === "end";
     if (ends && end < size)
       throw new BackupDamaged(`The backup is damaged: ${size - end} bytes follow its end.`);
@@ -148,7 +148,7 @@ export async function* readChunks(file: BackupFile): AsyncGenerator<Chunk, void>
  * Reads the contents of a backup's first and last chunks, without reading what is between them. Throws `BackupDamaged`
  * if either is damaged.
  */
-export async function readEnds(
+export async function readFirstAndLastChunks(
   file: BackupFile,
 ): Promise<{ readonly first: Uint8Array; readonly last: Uint8Array }> {
   const { value: first } = await readChunks(file).next();
@@ -158,8 +158,8 @@ export async function readEnds(
   // Search backwards for the start of the last chunk: the offset from which the previous hash, header and packed bytes
   // hash to the file's final checksum.
   for (let at = tail.length - hashBytes - headerBytes; first !== undefined && at >= hashBytes; at--) {
-    if (!tail.subarray(-hashBytes).equals(hashOf(tail.subarray(at - hashBytes, -hashBytes)))) continue;
-    const { kind, bytes } = unpack(
+    if (!tail.subarray(-hashBytes).equals(sha256(tail.subarray(at - hashBytes, -hashBytes)))) continue;
+    const { kind, bytes } = unpackChunk(
       tail.subarray(at),
       tail.subarray(at + headerBytes, -hashBytes),
       tailAt + at,
@@ -173,10 +173,10 @@ export async function readEnds(
  * Decompresses a chunk whose checksum has been verified. So an error here means that the backup was written
  * incorrectly, not damaged later.
  */
-function unpack(header: Buffer, packed: Uint8Array, from: number): Chunk {
+function unpackChunk(header: Buffer, packed: Uint8Array, from: number): Chunk {
   const unreadable = (cause?: unknown): BackupDamaged =>
     new BackupDamaged(`The backup was written incorrectly: the chunk at byte ${from} cannot be read.`, cause);
-  const kind = kinds[header.readUInt8()];
+  const kind = chunkKinds[header.readUInt8()];
   const length = header.readUInt32LE(5);
   if (kind === undefined || length > chunkBytesMax) throw unreadable();
   let bytes: Uint8Array;

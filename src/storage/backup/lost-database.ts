@@ -4,8 +4,8 @@
  */
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
-import { OperatingFailure, systemCode } from "../../lib/failure.ts";
-import { type Deployment, rebuildSteps } from "../../protocol/recovery-advice.ts";
+import { OperatingFailure, systemErrorCode } from "../../lib/failure.ts";
+import { type Deployment, lostDatabaseRecoverySteps } from "../../protocol/recovery-advice.ts";
 import { readBase } from "../../replication/wal/base-record.ts";
 import { WalDamaged } from "../../replication/wal/damage.ts";
 import { LogDirectory } from "../../replication/wal/log-directory.ts";
@@ -16,7 +16,7 @@ import {
   StoreDamage,
   storeFile,
 } from "../sqlite/file/damage.ts";
-import { storedIndex } from "../sqlite/file/stored-index.ts";
+import { readStoredIndex } from "../sqlite/file/stored-index.ts";
 
 /** Why the replica in `directory` cannot use its database. */
 export interface DatabaseLoss {
@@ -30,11 +30,11 @@ export interface DatabaseLoss {
  * The index of the last entry that a replica's log has compacted. Returns 0 if the log is lost or damaged; the replica
  * reports that itself when it starts.
  */
-export async function compactedThrough(directory: string): Promise<number> {
+export async function readLastCompactedIndex(directory: string): Promise<number> {
   try {
     return (await readBase(new LogDirectory(join(directory, "log")))).index;
   } catch (error) {
-    if (error instanceof WalDamaged || systemCode(error) !== undefined) return 0;
+    if (error instanceof WalDamaged || systemErrorCode(error) !== undefined) return 0;
     throw error;
   }
 }
@@ -43,16 +43,16 @@ export async function compactedThrough(directory: string): Promise<number> {
  * Returns why the replica's database is unusable, or `undefined` if no problem is found. This reads only a few pages,
  * and is safe while the replica runs.
  */
-export async function databaseLoss(directory: string): Promise<DatabaseLoss | undefined> {
+export async function findDatabaseLoss(directory: string): Promise<DatabaseLoss | undefined> {
   // Read the log's base before the database's index. The log is never compacted beyond the database, so in this order a
   // running replica cannot cause a false alarm.
-  const base = await compactedThrough(directory);
+  const base = await readLastCompactedIndex(directory);
   if (base === 0) return undefined;
   const marked = damageFoundEarlier(directory);
   if (marked !== undefined) return { directory, cause: marked, isDamaged: true };
   try {
-    const index = storedIndex(directory);
-    return index >= base ? undefined : shortDatabase(directory, index);
+    const index = readStoredIndex(directory);
+    return index >= base ? undefined : outdatedDatabaseLoss(directory, index);
   } catch (error) {
     if (!(error instanceof OperatingFailure)) throw error;
     return error instanceof StoreDamage ? { directory, cause: error.message, isDamaged: true } : undefined;
@@ -63,7 +63,7 @@ export async function databaseLoss(directory: string): Promise<DatabaseLoss | un
  * Describes the loss of a database that is unusable because it ends at the log entry `index`, before the compacted log
  * begins.
  */
-export function shortDatabase(directory: string, index: number): DatabaseLoss {
+export function outdatedDatabaseLoss(directory: string, index: number): DatabaseLoss {
   const aside = readRefillNote(directory);
   const found = index === 0 ? "is missing or incomplete" : `ends at entry ${index}, before the log begins`;
   const cause = aside?.file
@@ -76,7 +76,7 @@ export function shortDatabase(directory: string, index: number): DatabaseLoss {
  * Returns why each replica's database is unusable, if all of them are. Returns `undefined` if any replica may still
  * have the market's state.
  */
-export async function totalLoss<Files>(
+export async function findTotalLoss<Files>(
   replicas: readonly Files[],
   lossOf: (files: Files) => Promise<DatabaseLoss | undefined>,
 ): Promise<readonly DatabaseLoss[] | undefined> {
@@ -89,7 +89,7 @@ export async function totalLoss<Files>(
   return losses.length === 0 ? undefined : losses;
 }
 
-export const causesOf = (losses: readonly DatabaseLoss[]): string =>
+export const formatLossCauses = (losses: readonly DatabaseLoss[]): string =>
   losses.map(({ cause }) => `${cause}.`).join("\n");
 
 /**
@@ -101,8 +101,8 @@ export function lossAdvice(losses: readonly DatabaseLoss[], market: Deployment):
   const marks = losses.map(({ directory }) => markFile(directory)).filter((mark) => existsSync(mark));
   return [
     "The market has no usable database, and its log does not reach back far enough to rebuild one.",
-    causesOf(losses),
-    ...rebuildSteps({ ...market, readableReplica: damaged && basename(damaged) }),
+    formatLossCauses(losses),
+    ...lostDatabaseRecoverySteps({ ...market, readableReplica: damaged && basename(damaged) }),
     ...(market.archive === undefined ? [] : ["With --auto-restore, the next start does this by itself."]),
     ...marks.map((mark) => `If you have repaired or replaced the file yourself, delete ${mark}.`),
   ].join("\n");

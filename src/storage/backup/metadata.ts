@@ -1,11 +1,11 @@
 /**
- * The metadata of a backup file, stored as JSON. The first chunk describes the market that was backed up (`Origin`),
+ * The metadata of a backup file, stored as JSON. The first chunk describes the market that was backed up (`MarketOrigin`),
  * and the last chunk summarises the contents.
  */
 import type { Restoration } from "../../protocol/restoration.ts";
 import { BackupDamaged } from "./chunks.ts";
 
-export interface Origin {
+export interface MarketOrigin {
   /** When the backup was started, in ISO 8601. */
   readonly begun: string;
   readonly market: string;
@@ -25,7 +25,7 @@ export interface Origin {
 }
 
 /** A summary of the state in the backup. */
-export interface Contents {
+export interface BackupContents {
   readonly position: number;
   readonly rules: number;
   readonly items: number;
@@ -47,7 +47,7 @@ type FieldTypes<Value> = {
     | "object";
 };
 
-const originTypes: FieldTypes<Origin> = {
+const originFieldTypes: FieldTypes<MarketOrigin> = {
   begun: "string",
   market: "string",
   cluster: "string",
@@ -56,7 +56,7 @@ const originTypes: FieldTypes<Origin> = {
   restorations: "object",
 };
 
-const contentsTypes: FieldTypes<Contents> = {
+const contentsFieldTypes: FieldTypes<BackupContents> = {
   position: "number",
   rules: "number",
   items: "number",
@@ -67,18 +67,21 @@ const contentsTypes: FieldTypes<Contents> = {
   term: "number",
 };
 
-export function writeJson(value: Origin | Contents): Uint8Array {
+export function encodeMetadata(value: MarketOrigin | BackupContents): Uint8Array {
   return Buffer.from(JSON.stringify(value));
 }
 
-export const readOrigin = (bytes: Uint8Array): Origin => readJson(bytes, originTypes);
-export const readContents = (bytes: Uint8Array): Contents => readJson(bytes, contentsTypes);
+export const readOrigin = (bytes: Uint8Array): MarketOrigin => decodeMetadata(bytes, originFieldTypes);
+export const readContents = (bytes: Uint8Array): BackupContents => decodeMetadata(bytes, contentsFieldTypes);
 
 /**
  * Parses a metadata chunk, and checks the types of its required fields. Unknown fields are ignored. The bytes have
  * passed their checksum, so an error here means that another program wrote them.
  */
-function readJson<Value extends Origin | Contents>(bytes: Uint8Array, types: FieldTypes<Value>): Value {
+function decodeMetadata<Value extends MarketOrigin | BackupContents>(
+  bytes: Uint8Array,
+  types: FieldTypes<Value>,
+): Value {
   let value: Value;
   try {
     value = Object(JSON.parse(Buffer.from(bytes).toString("utf8")));

@@ -1,6 +1,6 @@
 /** Creates an empty database that a restore can fill. */
 import type { OperatingFailure } from "../../lib/failure.ts";
-import type { Identity } from "../sqlite/file/database.ts";
+import type { ReplicaIdentity } from "../sqlite/file/database.ts";
 import { openSqliteStore } from "../sqlite/open-sqlite-store.ts";
 import type { Store } from "../store/port.ts";
 
@@ -10,7 +10,7 @@ import type { Store } from "../store/port.ts";
  */
 export async function withNewStore<Result>(
   directory: string,
-  identity: Identity,
+  identity: ReplicaIdentity,
   onFull: (full: boolean) => void,
   fill: (store: Store) => Promise<Result>,
 ): Promise<Result> {

@@ -4,11 +4,11 @@ import { existsSync } from "node:fs";
 import { type FileHandle, link, open, rename, rm, unlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { systemCode } from "../../lib/failure.ts";
+import { systemErrorCode } from "../../lib/failure.ts";
 import { syncDirectory } from "../../lib/files/sync-directory.ts";
 import type { BackupOutput } from "./backup-writer.ts";
 
-export interface OpenedOutput extends BackupOutput {
+export interface BackupDestination extends BackupOutput {
   /** Makes the completed backup durable under its final name. Returns its size in bytes. */
   finish(): Promise<number>;
   /** Delete what was written. */
@@ -25,16 +25,16 @@ const fileExistsFailure = (path: string): CommandFailure =>
 const syncEveryBytes = 8 * 1024 * 1024;
 
 /** Only the owner may read a backup file, because it contains customer data and the market's secret. */
-const mode = 0o600;
+const backupFileMode = 0o600;
 
-export async function openFileOutput(file: string, force: boolean): Promise<OpenedOutput> {
+export async function openFileOutput(file: string, force: boolean): Promise<BackupDestination> {
   const path = resolve(file);
   if (!force && existsSync(path)) throw fileExistsFailure(path);
   const directory = dirname(path);
   const temporary = join(directory, `.${basename(path)}.${randomBytes(4).toString("hex")}.part`);
   let handle: FileHandle;
   try {
-    handle = await open(temporary, "ax", mode);
+    handle = await open(temporary, "ax", backupFileMode);
   } catch (error) {
     throw unwritableFailure(path, error);
   }
@@ -42,21 +42,21 @@ export async function openFileOutput(file: string, force: boolean): Promise<Open
 }
 
 function unwritableFailure(path: string, error: unknown): unknown {
-  if (systemCode(error) === undefined) return error;
+  if (systemErrorCode(error) === undefined) return error;
   return new CommandFailure(exitCodes.failure, `${path} cannot be written: ${(error as Error).message}.`);
 }
 
-class FileOutput implements OpenedOutput {
+class FileOutput implements BackupDestination {
   readonly #path: string;
-  readonly #temporary: string;
+  readonly #temporaryPath: string;
   readonly #handle: FileHandle;
   readonly #force: boolean;
-  #bytes = 0;
-  #unsynced = 0;
+  #bytesWritten = 0;
+  #unsyncedBytes = 0;
 
   constructor(path: string, temporary: string, handle: FileHandle, force: boolean) {
     this.#path = path;
-    this.#temporary = temporary;
+    this.#temporaryPath = temporary;
     this.#handle = handle;
     this.#force = force;
   }
@@ -64,10 +64,10 @@ class FileOutput implements OpenedOutput {
   async write(bytes: Uint8Array): Promise<void> {
     try {
       await this.#handle.appendFile(bytes);
-      this.#bytes += bytes.length;
-      this.#unsynced += bytes.length;
-      if (this.#unsynced < syncEveryBytes) return;
-      this.#unsynced = 0;
+      this.#bytesWritten += bytes.length;
+      this.#unsyncedBytes += bytes.length;
+      if (this.#unsyncedBytes < syncEveryBytes) return;
+      this.#unsyncedBytes = 0;
       await this.#handle.datasync();
     } catch (error) {
       throw unwritableFailure(this.#path, error);
@@ -76,37 +76,37 @@ class FileOutput implements OpenedOutput {
 
   async restart(): Promise<void> {
     await this.#handle.truncate(0);
-    this.#bytes = 0;
+    this.#bytesWritten = 0;
   }
 
   async finish(): Promise<number> {
     try {
       await this.#handle.sync();
       await this.#handle.close();
-      await this.#giveName();
+      await this.#moveToFinalPath();
       syncDirectory(dirname(this.#path));
     } catch (error) {
       throw unwritableFailure(this.#path, error);
     }
-    return this.#bytes;
+    return this.#bytesWritten;
   }
 
-  async #giveName(): Promise<void> {
-    if (this.#force) return await rename(this.#temporary, this.#path);
+  async #moveToFinalPath(): Promise<void> {
+    if (this.#force) return await rename(this.#temporaryPath, this.#path);
     try {
       // Unlike a rename, a link never replaces a file that was created in the meantime.
-      await link(this.#temporary, this.#path);
+      await link(this.#temporaryPath, this.#path);
     } catch (error) {
-      if (systemCode(error) === "EEXIST") throw fileExistsFailure(this.#path);
+      if (systemErrorCode(error) === "EEXIST") throw fileExistsFailure(this.#path);
       // Not every file system supports hard links.
-      return await rename(this.#temporary, this.#path);
+      return await rename(this.#temporaryPath, this.#path);
     }
-    return await unlink(this.#temporary);
+    return await unlink(this.#temporaryPath);
   }
 
   async discard(): Promise<void> {
     await this.#handle.close().catch(() => undefined);
-    await rm(this.#temporary, { force: true });
+    await rm(this.#temporaryPath, { force: true });
   }
 }
 
@@ -114,7 +114,7 @@ class FileOutput implements OpenedOutput {
  * Opens standard output as the destination of a backup. If the reader closes the pipe, the backup fails, because it is
  * incomplete. Other subcommands exit with 0 in that case.
  */
-export function openStandardOutput(): OpenedOutput {
+export function openStandardOutput(): BackupDestination {
   const { stdout } = process;
   if (stdout.isTTY)
     throw usageFailure(

@@ -1,6 +1,6 @@
 /** Restores a backup in two passes: the first checks the file, the second fills a store from it. */
 
-import { knowsRules, latestRules, schema } from "../../app/schema.ts";
+import { latestRules, schema, supportsRulesVersion } from "../../app/schema.ts";
 import { ByteReader, DecodeError } from "../../lib/bytes.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { logIndex, term } from "../../lib/units.ts";
@@ -9,12 +9,12 @@ import { readState } from "../../market/state/state-codec.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
 import type { Store } from "../store/port.ts";
 import { BackupDamaged, type BackupFile, readChunks } from "./chunks.ts";
-import { type Contents, type Origin, readContents, readOrigin } from "./metadata.ts";
+import { type BackupContents, type MarketOrigin, readContents, readOrigin } from "./metadata.ts";
 import { restoredState } from "./restored-state.ts";
 
 export interface CheckedBackup {
-  readonly origin: Origin;
-  readonly contents: Contents;
+  readonly origin: MarketOrigin;
+  readonly contents: BackupContents;
   /** The market's state as it was when the backup was taken. */
   readonly state: MarketState;
 }
@@ -24,7 +24,7 @@ export interface CheckedBackup {
  * this version cannot restore.
  */
 export async function checkBackup(file: BackupFile): Promise<CheckedBackup> {
-  let origin: Origin | undefined;
+  let origin: MarketOrigin | undefined;
   const parts: Uint8Array[] = [];
   for await (const { kind, bytes } of readChunks(file)) {
     if (kind === "description") origin = readOrigin(bytes);
@@ -32,13 +32,13 @@ export async function checkBackup(file: BackupFile): Promise<CheckedBackup> {
     if (kind !== "end") continue;
     const contents = readContents(bytes);
     if (origin === undefined) break;
-    if (!knowsRules(contents.rules)) {
+    if (!supportsRulesVersion(contents.rules)) {
       throw new OperatingFailure(
         "wrong-data",
         `The market uses rules ${contents.rules}, and this version of Bazaar knows rules 1 to ${latestRules}. Restore it with a newer version.`,
       );
     }
-    return { origin, contents, state: stateOf(parts) };
+    return { origin, contents, state: decodeStateParts(parts) };
   }
   throw new BackupDamaged("The backup lacks the metadata that says which market it came from.");
 }
@@ -63,7 +63,7 @@ export async function fillStore(
   return state;
 }
 
-function stateOf(parts: readonly Uint8Array[]): MarketState {
+function decodeStateParts(parts: readonly Uint8Array[]): MarketState {
   try {
     const reader = new ByteReader(Buffer.concat(parts));
     const state = readState(schema, reader);

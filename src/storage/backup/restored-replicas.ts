@@ -12,7 +12,7 @@ import { EmbeddedLog } from "../../replication/embedded/embedded-log.ts";
 import { bootstrapLog } from "../../replication/external/bootstrap-log.ts";
 import { openEngine } from "../../replication/external/open-engine.ts";
 import type { EntryId } from "../../replication/log/port.ts";
-import { duplicateStore } from "../sqlite/file/duplicate-store.ts";
+import { duplicateStoreForReplica } from "../sqlite/file/duplicate-store.ts";
 import type { Store } from "../store/port.ts";
 import { withNewStore } from "./new-store.ts";
 
@@ -36,7 +36,7 @@ export interface RestoredReplica {
  * Creates the files of a restored market's replicas, and resolves when they are durable. `onFull` is told when the disk
  * is full, and when it has space again. `engineUrl` names the etcd or PostgreSQL server, if one will keep the log.
  */
-export async function buildReplicas(
+export async function createRestoredReplicas(
   replicas: readonly RestoredReplica[],
   fill: (store: Store) => Promise<FilledStoreState>,
   onFull: (full: boolean) => void,
@@ -45,7 +45,7 @@ export async function buildReplicas(
   const [first, ...others] = replicas;
   const { directory, cluster, replica } = present(first, "a replica");
   const filled = await withNewStore(directory, { cluster, replica }, onFull, fill);
-  for (const other of others) await duplicateStore(directory, other.directory, other.replica);
+  for (const other of others) await duplicateStoreForReplica(directory, other.directory, other.replica);
   const { base } = filled;
   if (engineUrl !== undefined) {
     const engine = openEngine(engineUrl);

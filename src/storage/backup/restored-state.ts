@@ -9,7 +9,7 @@ import { assert } from "../../lib/assert.ts";
 import { HashSum } from "../../lib/hash128.ts";
 import { position } from "../../lib/units.ts";
 import type { MarketState } from "../../market/state/state.ts";
-import { rowsIn, tablesWith } from "../../market/tables/table.ts";
+import { rowsByTableName, rowsIn } from "../../market/tables/table.ts";
 import type { Counters } from "../../market/values/counters.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
 
@@ -19,12 +19,12 @@ import type { Restoration } from "../../protocol/restoration.ts";
  */
 const positionsPerMs = 1_000;
 /** The time that corresponds to position 0. It is 2020 rather than 1970, to keep positions small. */
-const epochMs = Date.UTC(2020, 0);
+const positionEpochMs = Date.UTC(2020, 0);
 /**
  * How far a restored market skips beyond the backup's position, if the position derived from the clock is not beyond
  * it.
  */
-const minimumGap = 1_000_000_000_000;
+const fallbackPositionGap = 1_000_000_000_000;
 /**
  * The limit for a restored market's starting position, because SQLite stores larger numbers from JavaScript as floating
  * point. Positions derived from the clock reach this limit in 2091.
@@ -37,21 +37,21 @@ const positionMax = 2 ** 51;
  * precision: two markets restored at the same moment would otherwise issue the same keys and order secrets.
  */
 export function positionAfterRestore(backupPosition: number, wallClockMs: number): number {
-  const byClock = Math.floor((wallClockMs - epochMs) * positionsPerMs);
-  const restored = byClock > backupPosition ? byClock : backupPosition + minimumGap;
+  const byClock = Math.floor((wallClockMs - positionEpochMs) * positionsPerMs);
+  const restored = byClock > backupPosition ? byClock : backupPosition + fallbackPositionGap;
   assert(restored < positionMax, () => `position ${restored} is too high to continue from`);
   return restored;
 }
 
 /** Builds the restoration record for a market that is restored now from a state with these counters. */
-export function restorationOf({ position: backupPosition, nextOrder: backupOrders }: Counters): Restoration {
+export function newRestoration({ position: backupPosition, nextOrder: backupOrders }: Counters): Restoration {
   const resumedAfter = positionAfterRestore(backupPosition, performance.timeOrigin + performance.now());
   return { backupPosition, backupOrders, resumedAfter };
 }
 
 /** When the restore took place, in Unix milliseconds. */
 export const restoredAtMs = ({ resumedAfter }: Restoration): number =>
-  Math.floor(epochMs + resumedAfter / positionsPerMs);
+  Math.floor(positionEpochMs + resumedAfter / positionsPerMs);
 
 /**
  * Returns the restored market's initial state: the backup's state, moved to the new position. Each table's optional
@@ -60,7 +60,7 @@ export const restoredAtMs = ({ resumedAfter }: Restoration): number =>
 export function restoredState(state: MarketState, restoration: Restoration): MarketState {
   const at = restoredAtMs(restoration);
   const hash = new HashSum(state.counters.hash);
-  const changed = tablesWith(
+  const changed = rowsByTableName(
     schema.tables.filter(({ restored }) => restored !== undefined),
     (table) =>
       rowsIn(state, table).map((row) => {

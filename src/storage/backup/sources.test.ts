@@ -3,9 +3,9 @@ import { test } from "node:test";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { acknowledgedThrough } from "./sources.ts";
 
-type Row = ClusterStatus["processes"][number];
+type ProcessStatus = ClusterStatus["processes"][number];
 
-const replica = (id: number, lastIndex: number, facts: Partial<Row> = {}): Row => ({
+const replicaStatus = (id: number, lastIndex: number, facts: Partial<ProcessStatus> = {}): ProcessStatus => ({
   name: `order-${id}`,
   role: "order",
   id,
@@ -20,37 +20,46 @@ const replica = (id: number, lastIndex: number, facts: Partial<Row> = {}): Row =
   ...facts,
 });
 
-const down = { up: false, life: "down" } as const;
-const cases: readonly (readonly [string, readonly Row[], number | undefined])[] = [
-  ["all replicas answer", [replica(1, 7), replica(2, 9), replica(3, 8)], 9],
-  ["a majority answers", [replica(1, 7), replica(2, 99, down), replica(3, 8)], 8],
-  ["one of three replicas answers", [replica(1, 7), replica(2, 9, down), replica(3, 8, down)], undefined],
+const downStatus = { up: false, life: "down" } as const;
+const cases: readonly (readonly [string, readonly ProcessStatus[], number | undefined])[] = [
+  ["all replicas answer", [replicaStatus(1, 7), replicaStatus(2, 9), replicaStatus(3, 8)], 9],
+  ["a majority answers", [replicaStatus(1, 7), replicaStatus(2, 99, downStatus), replicaStatus(3, 8)], 8],
+  [
+    "one of three replicas answers",
+    [replicaStatus(1, 7), replicaStatus(2, 9, downStatus), replicaStatus(3, 8, downStatus)],
+    undefined,
+  ],
   [
     "two of four replicas answer",
-    [replica(1, 7), replica(2, 9), replica(3, 8, down), replica(4, 8, down)],
+    [
+      replicaStatus(1, 7),
+      replicaStatus(2, 9),
+      replicaStatus(3, 8, downStatus),
+      replicaStatus(4, 8, downStatus),
+    ],
     undefined,
   ],
   [
     "one of the two running replicas has stopped responding",
-    [replica(1, 7), replica(2, 9, { silent: true }), replica(3, 8, down)],
+    [replicaStatus(1, 7), replicaStatus(2, 9, { silent: true }), replicaStatus(3, 8, downStatus)],
     undefined,
   ],
   [
     "one of the two running replicas has lost the end of its log",
-    [replica(1, 7), replica(2, 5, { inDoubt: true }), replica(3, 8, down)],
+    [replicaStatus(1, 7), replicaStatus(2, 5, { inDoubt: true }), replicaStatus(3, 8, downStatus)],
     undefined,
   ],
   [
     "one of the two running replicas is recovering",
-    [replica(1, 7), replica(2, 5, { state: "recovering" }), replica(3, 8, down)],
+    [replicaStatus(1, 7), replicaStatus(2, 5, { state: "recovering" }), replicaStatus(3, 8, downStatus)],
     undefined,
   ],
   [
     "the only voter answers, and a learner is ahead of it",
-    [replica(1, 7), replica(2, 9, { membership: "learner" })],
+    [replicaStatus(1, 7), replicaStatus(2, 9, { membership: "learner" })],
     7,
   ],
-  ["the market has a single replica", [replica(1, 7)], 7],
+  ["the market has a single replica", [replicaStatus(1, 7)], 7],
 ];
 
 for (const [what, replicas, expected] of cases) {

@@ -8,26 +8,26 @@ import type { ServiceAddress } from "../../lib/net/address.ts";
 import { logIndex } from "../../lib/units.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { sourceFailures } from "../../protocol/recovery-advice.ts";
-import type { Sources } from "./take-backup.ts";
+import type { BackupSources } from "./take-backup.ts";
 
-type Row = ClusterStatus["processes"][number];
+type ProcessStatus = ClusterStatus["processes"][number];
 
 /** How long a backup waits for a majority of the replicas to answer. They may be starting, or holding an election. */
-const majorityWithinMs = 10_000;
+const majorityTimeoutMs = 10_000;
 const pollMs = 200;
 
-function addressOf({ id, name, address, port }: Row): ServiceAddress {
+function serviceAddress({ id, name, address, port }: ProcessStatus): ServiceAddress {
   return { id, name, host: address, port };
 }
 
-const isCopyable = (row: Row): boolean => row.up && row.state !== "recovering";
+const isCopyable = (row: ProcessStatus): boolean => row.up && row.state !== "recovering";
 
 /**
  * Returns a log index at or after every acknowledged entry, or `undefined` if fewer than a majority of the replicas
  * answered with a log that is known to be complete. An acknowledged entry is in the logs of a majority, and any two
  * majorities share a replica. So the highest last index in any majority is enough, with or without a leader.
  */
-export function acknowledgedThrough(replicas: readonly Row[]): number | undefined {
+export function acknowledgedThrough(replicas: readonly ProcessStatus[]): number | undefined {
   const voters = replicas.filter(({ membership = "voter" }) => membership === "voter");
   const ends = voters
     .filter((row) => isCopyable(row) && row.silent !== true && row.inDoubt !== true)
@@ -37,7 +37,7 @@ export function acknowledgedThrough(replicas: readonly Row[]): number | undefine
 }
 
 /** Throws if a log entry crashes every replica. No replica will get past that entry, so the backup would wait in vain. */
-function refuseIfStuck(replicas: readonly Row[]): void {
+function throwIfEntryCrashesReplicas(replicas: readonly ProcessStatus[]): void {
   const failed = replicas.find(({ failedEntry }) => failedEntry !== undefined);
   const entry = failed?.failedEntry ?? 0;
   if (failed === undefined || replicas.some(({ commitIndex = 0 }) => commitIndex >= entry)) return;
@@ -52,15 +52,15 @@ function refuseIfStuck(replicas: readonly Row[]): void {
 }
 
 /**
- * Chooses the replicas to copy from. `status` fetches the cluster's current status. Waits up to `majorityWithinMs` for
+ * Chooses the replicas to copy from. `status` fetches the cluster's current status. Waits up to `majorityTimeoutMs` for
  * a majority.
  */
-export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<Sources> {
-  const untilMs = performance.now() + majorityWithinMs;
+export async function chooseBackupSources(status: () => Promise<ClusterStatus>): Promise<BackupSources> {
+  const untilMs = performance.now() + majorityTimeoutMs;
   for (;;) {
     const { engine, leader, processes } = await status();
     const replicas = processes.filter(({ role }) => role === "order");
-    refuseIfStuck(replicas);
+    throwIfEntryCrashesReplicas(replicas);
     const through =
       engine === "embedded"
         ? acknowledgedThrough(replicas)
@@ -79,8 +79,8 @@ export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<S
       const leading = sources.find(({ name }) => name === leader);
       return {
         atLeast: logIndex(through),
-        followers: sources.filter((row) => row !== leading).map(addressOf),
-        leader: leading && addressOf(leading),
+        followers: sources.filter((row) => row !== leading).map(serviceAddress),
+        leader: leading && serviceAddress(leading),
       };
     }
     if (performance.now() >= untilMs) {
@@ -97,7 +97,7 @@ export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<S
 }
 
 /** Selects the replica with this name as the backup's only source, even if its log is behind. */
-export function namedSource({ processes }: ClusterStatus, name: string): Sources {
+export function chooseNamedSource({ processes }: ClusterStatus, name: string): BackupSources {
   const replicas = processes.filter(({ role }) => role === "order");
   const row = replicas.find((replica) => replica.name === name);
   if (row?.host !== undefined)
@@ -107,5 +107,5 @@ export function namedSource({ processes }: ClusterStatus, name: string): Sources
       `${name} is not an order replica in this data directory; it has ${replicas.map((each) => each.name).join(", ")}.`,
     );
   }
-  return { atLeast: logIndex(0), followers: [addressOf(row)], leader: undefined };
+  return { atLeast: logIndex(0), followers: [serviceAddress(row)], leader: undefined };
 }

@@ -9,11 +9,11 @@ import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { Hello } from "../../protocol/hello.ts";
 import { sourceFailures } from "../../protocol/recovery-advice.ts";
 import { type CopyEvent, copyState } from "../state-copy/copy-state.ts";
-import { type BackupOutput, BackupWriter, RowsOfOtherState } from "./backup-writer.ts";
-import type { Contents, Origin } from "./metadata.ts";
+import { type BackupOutput, BackupWriter, RowsFromOtherSnapshot } from "./backup-writer.ts";
+import type { BackupContents, MarketOrigin } from "./metadata.ts";
 
 /** The replicas to copy from, and what the copy must include. */
-export interface Sources {
+export interface BackupSources {
   /**
    * The log index that the copy must reach. The state at this index includes every order that was acknowledged before
    * the sources were looked up.
@@ -26,13 +26,13 @@ export interface Sources {
 }
 
 export interface TakeBackupOptions {
-  readonly origin: Origin;
+  readonly origin: MarketOrigin;
   readonly output: BackupOutput;
   /**
    * Looks up the replicas to copy from. It is called again after each failure, because processes and their ports
    * change.
    */
-  readonly sources: () => Promise<Sources>;
+  readonly sources: () => Promise<BackupSources>;
   readonly onEvent: (event: CopyEvent) => void;
   readonly signal: AbortSignal;
   readonly random: Random;
@@ -56,7 +56,7 @@ class SourcesStalled extends Error {
  * Takes a backup, and resolves once all of it is written. Rejects with `OperatingFailure`, with the error that `output`
  * throws, or with the abort reason of `signal`.
  */
-export async function takeBackup(options: TakeBackupOptions): Promise<Contents> {
+export async function takeBackup(options: TakeBackupOptions): Promise<BackupContents> {
   const { origin, signal, times = backupTimeouts } = options;
   // Measure the replicas' silence from the end of the last write, so that a slow output does not count against them.
   let wroteMs = performance.now();
@@ -83,7 +83,7 @@ export async function takeBackup(options: TakeBackupOptions): Promise<Contents> 
     const peers = includesLeader && leader !== undefined ? [...sources, leader] : followers;
     const limitMs = includesLeader ? times.allSourcesMs : times.followersMs;
     try {
-      await copyFrom(peers, atLeast, writer, options, () => limitMs - silentMs());
+      await copyFromPeers(peers, atLeast, writer, options, () => limitMs - silentMs());
     } catch (error) {
       const isWrongData = error instanceof OperatingFailure && error.code === "wrong-data";
       if (!isWrongData) throw error;
@@ -104,7 +104,7 @@ export async function takeBackup(options: TakeBackupOptions): Promise<Contents> 
  * Copies a snapshot from `peers` into the backup. Resolves when the backup is complete, or when the caller should look
  * up the replicas again, for example because `leftMs()` has reached 0.
  */
-async function copyFrom(
+async function copyFromPeers(
   peers: readonly ServiceAddress[],
   atLeast: LogIndex,
   writer: BackupWriter,
@@ -139,7 +139,7 @@ async function copyFrom(
     });
   } catch (error) {
     // The rows written so far are kept, and the next source is asked only for the rest.
-    if (!(error instanceof SourcesStalled || error instanceof RowsOfOtherState)) throw error;
+    if (!(error instanceof SourcesStalled || error instanceof RowsFromOtherSnapshot)) throw error;
   } finally {
     clearTimeout(timer);
   }

@@ -8,31 +8,31 @@ import type { Hash128 } from "../../lib/hash128.ts";
 import type { Position } from "../../lib/units.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import {
+  buildChangesPage,
   type ChangeSources,
   type ChangesFilter,
   type ChangesPage,
-  changesPage,
   sourcesOfOrder,
 } from "../../market/state/changes-page.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
 import { journalFinder } from "./search/search-finder.ts";
 import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
-import { rowsFrom, type StateBounds } from "./tables/tables.ts";
+import { readRowsFrom, type StateBounds } from "./tables/tables.ts";
 
 /**
  * The time limit for reading one page of the change feed. After it, the page is returned with the changes found so far.
  */
-const pageTimeMs = 50;
+const pageTimeLimitMs = 50;
 /** How many rows are read between two checks of the page's time limit. */
-const rowsPerCheck = 64;
+const rowsPerTimeCheck = 64;
 /**
  * How many positions one page may cover when searching for a customer's changes. The time limit alone is not enough,
  * because it is not checked while the indexes skip other customers' rows.
  */
-const positionsPerSearch = 200_000;
+const positionsPerCustomerPage = 200_000;
 
-export function changeQueries(
+export function prepareChangeQuery(
   database: Database.Database,
   orderNumbered: (number: number) => OrderState | undefined,
   now: () => number = () => performance.now(),
@@ -89,9 +89,9 @@ export function changeQueries(
       return { orders, cancellations: [], journal: journalOf(customer, after, bounds), orderOf };
     }
     return {
-      orders: rowsFrom(database, "orders", firstAfter(after, nextOrder), bounds),
-      cancellations: rowsFrom(database, "cancellations", after, bounds),
-      journal: rowsFrom(database, "journal", after, bounds),
+      orders: readRowsFrom(database, "orders", firstAfter(after, nextOrder), bounds),
+      cancellations: readRowsFrom(database, "cancellations", after, bounds),
+      journal: readRowsFrom(database, "journal", after, bounds),
       orderOf,
     };
   }
@@ -103,19 +103,22 @@ export function changeQueries(
   function searchEnd({ after, through }: ChangesFilter): Position {
     const firstOrder = firstAfter(after, nextOrderNumber());
     const starts = [positionOf.get(firstOrder), journalPositionAfter.get(after)] as (number | undefined)[];
-    return Math.min(through, ...starts.map((start = through) => start + positionsPerSearch)) as Position;
+    return Math.min(
+      through,
+      ...starts.map((start = through) => start + positionsPerCustomerPage),
+    ) as Position;
   }
 
   return database.transaction((requested: ChangesFilter) => {
     const filter =
       requested.customer === undefined ? requested : { ...requested, through: searchEnd(requested) };
-    const untilMs = now() + pageTimeMs;
+    const untilMs = now() + pageTimeLimitMs;
     let rows = 0;
-    return changesPage(
+    return buildChangesPage(
       schema,
       filter,
       sourcesOf(filter),
-      () => ++rows % rowsPerCheck === 0 && now() >= untilMs,
+      () => ++rows % rowsPerTimeCheck === 0 && now() >= untilMs,
     );
   });
 }

@@ -2,50 +2,50 @@ import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import { assertSameOrders, assertSameState } from "../store/conformance.test-support.ts";
-import { copyAll } from "../store/copying.test-support.ts";
+import { copyWholeSnapshot } from "../store/copying.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
-import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import type { SqliteStoreOptions } from "./open-sqlite-store.ts";
 import { failsWith, Scratch } from "./scratch.test-support.ts";
 
 /** A fake disk that the test can fill and free, by limiting the number of pages in the database file. */
-class Disk {
-  readonly #pages = new Int32Array(new SharedArrayBuffer(4));
+class LimitedDisk {
+  readonly #pagesMax = new Int32Array(new SharedArrayBuffer(4));
   /** The values that the store has passed to its `onFull` callback, in order. */
-  readonly reported: boolean[] = [];
-  #changed = Promise.withResolvers<void>();
+  readonly fullReports: boolean[] = [];
+  #nextReport = Promise.withResolvers<void>();
 
   readonly options: Partial<SqliteStoreOptions> = {
-    pagesMax: this.#pages,
+    pagesMax: this.#pagesMax,
     retryMs: 5,
     onFull: (full) => {
-      this.reported.push(full);
-      this.#changed.resolve();
-      this.#changed = Promise.withResolvers();
+      this.fullReports.push(full);
+      this.#nextReport.resolve();
+      this.#nextReport = Promise.withResolvers();
     },
   };
 
   /** Makes the disk full: the file cannot grow beyond its current size. */
   fill(file: string): void {
-    this.#pages[0] = Math.max(1, statSync(file).size / 4_096);
+    this.#pagesMax[0] = Math.max(1, statSync(file).size / 4_096);
   }
 
   free(): void {
-    this.#pages[0] = 0;
+    this.#pagesMax[0] = 0;
   }
 
-  async until(full: boolean): Promise<void> {
-    while (this.reported.at(-1) !== full) await this.#changed.promise;
+  async waitForReport(full: boolean): Promise<void> {
+    while (this.fullReports.at(-1) !== full) await this.#nextReport.promise;
   }
 }
 
 describe("the SQLite store on a full disk", () => {
   const scratch = new Scratch();
-  let disk: Disk;
+  let disk: LimitedDisk;
   beforeEach(() => {
     scratch.begin();
-    disk = new Disk();
+    disk = new LimitedDisk();
   });
   afterEach(() => scratch.end());
 
@@ -53,21 +53,21 @@ describe("the SQLite store on a full disk", () => {
     const store = await scratch.open(disk.options);
     const model = openMemoryStore();
     const entries = sampleRows();
-    appendRange(entries, 0, 20, [store, model]);
+    appendEntryRange(entries, 0, 20, [store, model]);
     await store.flush();
     disk.fill(scratch.file);
-    appendRange(entries, 20, 300, [store, model]);
+    appendEntryRange(entries, 20, 300, [store, model]);
     const flushed = store.flush();
-    await disk.until(true);
+    await disk.waitForReport(true);
     assert.equal(store.full, true);
     await assertSameOrders(store, model);
-    appendRange(entries, 300, 320, [store, model]);
+    appendEntryRange(entries, 300, 320, [store, model]);
     await assert.rejects(store.openSnapshot(), failsWith("unavailable", /disk is full/));
     disk.free();
     await flushed;
     await store.flush();
     assert.equal(store.full, false);
-    assert.deepEqual(disk.reported, [true, false]);
+    assert.deepEqual(disk.fullReports, [true, false]);
     await assertSameState(store, model);
     await assertSameOrders(store, model);
     assert.deepEqual((await store.digest()).problems, []);
@@ -78,18 +78,18 @@ describe("the SQLite store on a full disk", () => {
     const store = await scratch.open(disk.options);
     const model = openMemoryStore();
     const entries = sampleRows();
-    appendRange(entries, 0, 1, [store, model]);
+    appendEntryRange(entries, 0, 1, [store, model]);
     await store.flush();
     disk.fill(scratch.file);
     let at = 1;
     while (at < 50_000) {
-      appendRange(entries, at, at + 1_000, [store, model]);
+      appendEntryRange(entries, at, at + 1_000, [store, model]);
       at += 1_000;
-      if (await waits(store.waitForCapacity())) break;
+      if (await isStillPending(store.waitForCapacity())) break;
     }
-    await disk.until(true);
+    await disk.waitForReport(true);
     const room = store.waitForCapacity();
-    assert.ok(await waits(room), "there is no room while the disk is full");
+    assert.ok(await isStillPending(room), "there is no room while the disk is full");
     disk.free();
     await room;
     await store.flush();
@@ -99,12 +99,12 @@ describe("the SQLite store on a full disk", () => {
   it("closing the store on a full disk drops the unwritten rows, which the log can replay", async () => {
     const store = await scratch.open(disk.options);
     const entries = sampleRows();
-    appendRange(entries, 0, 20, [store]);
+    appendEntryRange(entries, 0, 20, [store]);
     await store.flush();
     disk.fill(scratch.file);
-    appendRange(entries, 20, 300, [store]);
+    appendEntryRange(entries, 20, 300, [store]);
     const flush = assert.rejects(store.flush(), failsWith("unavailable", /the disk is full/));
-    await disk.until(true);
+    await disk.waitForReport(true);
     await store.close();
     await flush;
     assert.equal((await scratch.open()).flushed, 20);
@@ -114,27 +114,27 @@ describe("the SQLite store on a full disk", () => {
   it("if the disk fills up while the store is closing, the store drops its unwritten rows and still closes", async () => {
     const store = await scratch.open(disk.options);
     const entries = sampleRows();
-    appendRange(entries, 0, 20, [store]);
+    appendEntryRange(entries, 0, 20, [store]);
     await store.flush();
     disk.fill(scratch.file);
-    appendRange(entries, 20, 300, [store]);
+    appendEntryRange(entries, 20, 300, [store]);
     await store.close();
-    assert.deepEqual(disk.reported, [true]);
+    assert.deepEqual(disk.fullReports, [true]);
     assert.equal((await scratch.open()).flushed, 20);
   });
 
   it("a state copy that was paused by a full disk continues when space is freed", async () => {
     const source = openMemoryStore();
-    appendRange(sampleRows(), 0, 300, [source]);
+    appendEntryRange(sampleRows(), 0, 300, [source]);
     const snapshot = await source.openSnapshot();
     const store = await scratch.open(disk.options);
     const copy = await store.beginCopy();
     disk.fill(scratch.file);
     const adding = copy.add("orders", await snapshot.rows("orders", copy.progress.orders, 1_000_000));
-    await disk.until(true);
+    await disk.waitForReport(true);
     disk.free();
     await adding;
-    await copyAll(snapshot, copy, 1_000_000);
+    await copyWholeSnapshot(snapshot, copy, 1_000_000);
     await assertSameState(store, source);
     assert.deepEqual(await store.digest(), await source.digest());
   });
@@ -144,7 +144,7 @@ describe("the SQLite store on a full disk", () => {
     const store = await scratch.open({ checkpointPages: pages });
     const entries = sampleRows();
     for (let at = 0; at < 3_000; at += 50) {
-      appendRange(entries, at, at + 50, [store]);
+      appendEntryRange(entries, at, at + 50, [store]);
       await store.flush();
     }
     const bytes = statSync(`${scratch.file}-wal`).size;
@@ -154,7 +154,7 @@ describe("the SQLite store on a full disk", () => {
 });
 
 /** Whether the promise is still pending after the event loop has run everything that was waiting. */
-async function waits(promise: ReturnType<Store["waitForCapacity"]>): Promise<boolean> {
+async function isStillPending(promise: ReturnType<Store["waitForCapacity"]>): Promise<boolean> {
   let open = true;
   void promise.then(() => {
     open = false;

@@ -2,12 +2,20 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, test } from "node:test";
-import { goods, inSession, named, openShop, order, Shop, underKey } from "../../app/fixture.test-support.ts";
+import {
+  goods,
+  idempotencyKeyId,
+  inSession,
+  named,
+  openShop,
+  order,
+  Shop,
+} from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { holdRules } from "../../features/holds/requests.ts";
 import { logIndex, orderNumber, position, term } from "../../lib/units.ts";
 import { integritySince } from "../../market/versions.ts";
-import { findOrders } from "../store/all-pages.test-support.ts";
+import { findAllOrders } from "../store/all-pages.test-support.ts";
 import { Scratch } from "./scratch.test-support.ts";
 
 const scratch = new Scratch();
@@ -54,7 +62,7 @@ test("an erased customer's data does not survive in database pages that were fre
   await write(
     Array.from({ length: 400 }, (_, i) => ({
       kind: "hold",
-      id: underKey(i + 1),
+      id: idempotencyKeyId(i + 1),
       hold: [i, 0, 0, 1],
       customer,
       metadata,
@@ -77,7 +85,7 @@ test("an erased customer's metadata and tracking texts disappear from reads at o
   const append = (...commands: readonly Command[]): void => {
     store.append(logIndex(++index), term(1), shop.run(commands).rows);
   };
-  const id = () => underKey(++keys);
+  const id = () => idempotencyKeyId(++keys);
   const items = [{ name: "Lamp", priceMinor: 5, quantity: 100, terms: { requiresShipping: true } }];
   append({ kind: "found", rules: integritySince, definition: { ...goods, items } });
   const orders = Array.from({ length: 60 }, (_, number) => orderNumber(number));
@@ -109,10 +117,10 @@ test("an erased customer's metadata and tracking texts disappear from reads at o
     { kind: "forget-customer", customer: "Ann", orders, changes },
     { kind: "annotate-order", id: id(), order: orderNumber(0), metadata: [{ key: "note", value: "later" }] },
   );
-  const buffered = await findOrders(store, { limit: 100 });
+  const buffered = await findAllOrders(store, { limit: 100 });
   assert.doesNotMatch(JSON.stringify([buffered, await store.order(orderNumber(3))]), /Ann/);
   await store.flush();
-  assert.deepEqual(await findOrders(store, { limit: 100 }), buffered);
+  assert.deepEqual(await findAllOrders(store, { limit: 100 }), buffered);
   assert.deepEqual((await store.digest()).problems, []);
   await store.close();
   const files = readdirSync(scratch.dir).map((name) => readFileSync(join(scratch.dir, name)));

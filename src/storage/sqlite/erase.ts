@@ -7,13 +7,13 @@ import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
-import { erasuresIn, journalWithout, withoutCustomer } from "../../market/changes/erased-rows.ts";
+import { eraseFromJournalRow, erasuresIn, withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { orderHash } from "../../market/tables/rows.ts";
 import { spellingRemover } from "./indexes/customer-spellings.ts";
 import { searchEraser } from "./search/search-eraser.ts";
 import {
   type JournalColumns,
-  joinDetails,
+  joinOrderDetailsSql,
   journalFromColumns,
   type OrderColumns,
   orderFromColumns,
@@ -36,7 +36,7 @@ const fillerSql = (column: string): string =>
 export function customerEraser(
   database: Database.Database,
 ): (journal: readonly JournalRow[], changed?: RowChangeListener) => void {
-  const selectOrder = database.prepare(`SELECT * FROM orders ${joinDetails} WHERE number = +?`);
+  const selectOrder = database.prepare(`SELECT * FROM orders ${joinOrderDetailsSql} WHERE number = +?`);
   const overwriteOrder = database.prepare(
     `UPDATE orders SET customer = ${fillerSql("customer")}, reference = ${fillerSql("reference")} WHERE number = +?`,
   );
@@ -58,7 +58,7 @@ export function customerEraser(
   return (journal, changed) => {
     const erasures = [...erasuresIn(journal)];
     if (erasures.length === 0) return;
-    const removeFromIndex = earlierIndexEraser(database);
+    const removeFromIndex = legacyIndexEraser(database);
     for (const { orders, rows: erased, changes } of erasures) {
       const shorten: (() => void)[] = [];
       for (const number of orders) {
@@ -81,7 +81,7 @@ export function customerEraser(
         const columns = selectRow.get(position) as JournalColumns | undefined;
         if (columns === undefined) continue;
         const before = journalFromColumns(columns);
-        const after = journalWithout(schema, before, erased);
+        const after = eraseFromJournalRow(schema, before, erased);
         const entries = JSON.stringify(after.entries);
         if (entries === columns.entries) continue;
         search.journalRow(after);
@@ -98,7 +98,7 @@ export function customerEraser(
  * Returns a function that removes an order from the legacy index tables, which contain customers and references as
  * plain text. They index the orders from before the file's format was upgraded (newest-format.ts).
  */
-function earlierIndexEraser(database: Database.Database): (order: OrderColumns) => void {
+function legacyIndexEraser(database: Database.Database): (order: OrderColumns) => void {
   const isTable = database.prepare(
     "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'customer_orders'",
   );

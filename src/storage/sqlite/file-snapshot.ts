@@ -7,30 +7,30 @@ import { existsSync } from "node:fs";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Snapshot } from "../store/port.ts";
 import { storeFile } from "./file/damage.ts";
-import { type Identity, openFromOtherProcess } from "./file/database.ts";
-import { readFailure } from "./file/file-failure.ts";
+import { openFromOtherProcess, type ReplicaIdentity } from "./file/database.ts";
+import { toReadFailure } from "./file/file-failure.ts";
 import { prepareQueries } from "./queries.ts";
-import { collectState } from "./snapshots.ts";
+import { assembleSnapshotState } from "./snapshots.ts";
 
 /**
  * Opens a snapshot of the database in `dir`. Rejects with `OperatingFailure` if the file is missing, is damaged,
  * belongs to another replica, or has no complete state.
  */
-export async function openFileSnapshot(dir: string, identity: Identity): Promise<Snapshot> {
+export async function openFileSnapshot(dir: string, identity: ReplicaIdentity): Promise<Snapshot> {
   const file = storeFile(dir);
   if (!existsSync(file)) throw new OperatingFailure("unavailable", `${file} does not exist`);
   const reading = <T>(read: () => T): T => {
     try {
       return read();
     } catch (error) {
-      throw readFailure(file, error, true);
+      throw toReadFailure(file, error, true);
     }
   };
   const database = reading(() => openFromOtherProcess(file, identity));
   try {
     const queries = reading(() => prepareQueries(database));
     return {
-      ...(await collectState(reading(queries.openSnapshot), queries.snapshotPart)),
+      ...(await assembleSnapshotState(reading(queries.openSnapshot), queries.snapshotPart)),
       rows: async (table, cursor, maxBytes) => reading(() => queries.snapshotRows(table, cursor, maxBytes)),
       close: async () => void database.close(),
     };

@@ -17,7 +17,7 @@ import { Turns } from "./turns.ts";
  * How many list requests may wait. Each takes up to 60 ms, so the last one waits about as long as a front-end's
  * deadline allows.
  */
-const waitingMax = 32;
+const waitingRequestsMax = 32;
 
 /**
  * The dedicated list thread is started once lists have taken this long in total on the shared thread. A few short lists
@@ -29,36 +29,38 @@ const sharedThreadMsMax = 500;
 type StartThread = (onFailure: () => void) => ReadThread;
 
 export class ListReader {
-  readonly #shared: ReadThread;
-  readonly #start: StartThread;
+  readonly #sharedThread: ReadThread;
+  readonly #createThread: StartThread;
   readonly #now: () => number;
-  #thread: ReadThread | undefined;
+  #dedicatedThread: ReadThread | undefined;
   #isThreadReady = false;
-  #sharedMs = 0;
+  #sharedThreadMs = 0;
   readonly #turns = new Turns();
   /** The number of list requests that are running or waiting. */
-  #count = 0;
+  #pendingRequests = 0;
   #closed = false;
 
   /** `shared` is the store's running reader thread, which the caller closes. */
   constructor(shared: ReadThread, start: StartThread, now: () => number = () => performance.now()) {
-    this.#shared = shared;
-    this.#start = start;
+    this.#sharedThread = shared;
+    this.#createThread = start;
     this.#now = now;
   }
 
   orders(filter: OrderFilter, deadlineMs: number): Promise<OrdersPage> {
-    return this.#inTurn(deadlineMs, (reader) => reader.call("orders", filter));
+    return this.#readInTurn(deadlineMs, (reader) => reader.call("orders", filter));
   }
 
   changes(filter: ChangesFilter, deadlineMs: number): Promise<ChangesPage> {
-    return this.#inTurn(deadlineMs, (reader) => reader.call("changes", filter));
+    return this.#readInTurn(deadlineMs, (reader) => reader.call("changes", filter));
   }
 
   async revenue(bounds: PeriodBounds, deadlineMs: number): Promise<RevenueReport> {
-    const report = await this.#inTurn(deadlineMs, (reader) => reader.call("revenue", bounds));
+    const report = await this.#readInTurn(deadlineMs, (reader) => reader.call("revenue", bounds));
     if (report === undefined)
-      throw unavailable("the report is not ready: the revenue of earlier orders is still being summed");
+      throw unavailableFailure(
+        "the report is not ready: the revenue of earlier orders is still being summed",
+      );
     return report;
   }
 
@@ -66,37 +68,40 @@ export class ListReader {
    * Runs `read` after all earlier requests have finished. Rejects without reading if the queue is full, or if
    * `deadlineMs` has passed by then.
    */
-  async #inTurn<Page>(deadlineMs: number, read: (reader: ReadThread) => Promise<Page>): Promise<Page> {
-    if (this.#count > waitingMax) throw unavailable("too many list requests are waiting to be read");
-    this.#count++;
+  async #readInTurn<Page>(deadlineMs: number, read: (reader: ReadThread) => Promise<Page>): Promise<Page> {
+    if (this.#pendingRequests > waitingRequestsMax)
+      throw unavailableFailure("too many list requests are waiting to be read");
+    this.#pendingRequests++;
     const endTurn = await this.#turns.next();
     try {
-      if (this.#closed) throw unavailable("the store is closed");
+      if (this.#closed) throw unavailableFailure("the store is closed");
       if (this.#now() >= deadlineMs)
-        throw unavailable("the list request timed out while it waited to be read");
-      if (this.#thread !== undefined && this.#isThreadReady) return await read(this.#thread);
+        throw unavailableFailure("the list request timed out while it waited to be read");
+      if (this.#dedicatedThread !== undefined && this.#isThreadReady)
+        return await read(this.#dedicatedThread);
       const beganMs = this.#now();
-      const page = await read(this.#shared);
-      this.#sharedMs += this.#now() - beganMs;
-      if (this.#sharedMs >= sharedThreadMsMax && !this.#closed) this.#thread ??= this.#startThread();
+      const page = await read(this.#sharedThread);
+      this.#sharedThreadMs += this.#now() - beganMs;
+      if (this.#sharedThreadMs >= sharedThreadMsMax && !this.#closed)
+        this.#dedicatedThread ??= this.#startThread();
       return page;
     } finally {
-      this.#count--;
+      this.#pendingRequests--;
       endTurn();
     }
   }
 
   /** Starts the dedicated list thread. If that thread fails, a new one is started after the next request. */
   #startThread(): ReadThread {
-    const thread = this.#start(() => {
-      this.#thread = undefined;
+    const thread = this.#createThread(() => {
+      this.#dedicatedThread = undefined;
       this.#isThreadReady = false;
     });
     // Send an empty query to learn when the thread is ready: it answers once it has loaded its code and opened the
     // database.
     thread.call("ordersNumbered", []).then(
       () => {
-        this.#isThreadReady = this.#thread === thread;
+        this.#isThreadReady = this.#dedicatedThread === thread;
       },
       () => {},
     );
@@ -106,10 +111,10 @@ export class ListReader {
   /** Closes the dedicated list thread. A request that is running finishes first; waiting requests are rejected. */
   async close(): Promise<void> {
     this.#closed = true;
-    await this.#thread?.close();
+    await this.#dedicatedThread?.close();
   }
 }
 
-function unavailable(message: string): OperatingFailure {
+function unavailableFailure(message: string): OperatingFailure {
   return new OperatingFailure("unavailable", message);
 }

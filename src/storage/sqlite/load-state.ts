@@ -17,9 +17,9 @@ import { encodeRange } from "../store/row-ranges.ts";
 import { readTable } from "./tables/described-tables.ts";
 import {
   countersFromColumns,
-  lastPosition,
-  nextOrder,
   readCopyMark,
+  readLastPosition,
+  readNextOrderNumber,
   readState,
   readStateRows,
   type StateBounds,
@@ -49,7 +49,7 @@ export const loadWithoutItems = (database: Database.Database): LoadedState =>
  * Reads the next batch of items with ids above `after`. They are returned encoded (row-ranges.ts), because bytes pass
  * between threads much faster than objects.
  */
-export function itemsAfter(database: Database.Database, after: number): Uint8Array {
+export function readItemsAfter(database: Database.Database, after: number): Uint8Array {
   const rows = readTable(database, itemsTable, { after, limit: itemsPerRange });
   return encodeRange(rows, itemsTable.row.write, Number.POSITIVE_INFINITY);
 }
@@ -60,14 +60,15 @@ function readLoadedState(database: Database.Database, leftEmpty?: Table): Loaded
   const definition = database.prepare("SELECT definition FROM market").pluck().get() as string | null;
   if (row === undefined) {
     assert(definition === null, "there is a market definition, but no state");
-    if (!copying) assertTotals(database, { nextOrder: 0, position: 0 }, false);
+    if (!copying) assertTablesMatchCounters(database, { nextOrder: 0, position: 0 }, false);
     return { index: logIndex(0), term: term(0), state: undefined, copying };
   }
-  const state = definition === null ? undefined : readMarket(database, row, definition, copying, leftEmpty);
+  const state =
+    definition === null ? undefined : readMarketState(database, row, definition, copying, leftEmpty);
   return { index: logIndex(row.log_index), term: term(row.log_term), state, copying };
 }
 
-function readMarket(
+function readMarketState(
   database: Database.Database,
   row: StateColumns,
   definition: string,
@@ -79,7 +80,7 @@ function readMarket(
     ...readStateRows(database, leftEmpty),
     counters: countersFromColumns(row),
   };
-  assertTotals(database, state.counters, copying);
+  assertTablesMatchCounters(database, state.counters, copying);
   return state;
 }
 
@@ -87,18 +88,18 @@ function readMarket(
  * Asserts that the append-only tables end where the state's counters say. During a state copy, they may have more rows
  * than that, but never fewer.
  */
-function assertTotals(
+function assertTablesMatchCounters(
   database: Database.Database,
   { nextOrder: next, position }: StateBounds,
   copying: boolean,
 ): void {
-  const orders = nextOrder(database);
+  const orders = readNextOrderNumber(database);
   assert(
     copying ? orders >= next : orders === next,
     `the next order number is ${next}, but the last row is order ${orders - 1}`,
   );
   for (const table of ["cancellations", "journal", "answers"] as const) {
-    const last = lastPosition(database, table);
+    const last = readLastPosition(database, table);
     assert(
       copying || last <= position,
       `the last row of ${table} has position ${last}, but the state's position is ${position}`,

@@ -6,7 +6,7 @@ import { itemId, logIndex, position, term } from "../../lib/units.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
-import { copyAll } from "../store/copying.test-support.ts";
+import { copyWholeSnapshot } from "../store/copying.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { sampleRows } from "../store/sample-entries.test-support.ts";
 import { Scratch } from "./scratch.test-support.ts";
@@ -15,7 +15,7 @@ import { threadLimits } from "./store-thread.ts";
 // Needs its own process, because it changes the limits of all threads.
 /** Lower the threads' memory limits. With the real limits, this test would need a million items and take a minute. */
 Object.assign(threadLimits, { maxOldGenerationSizeMb: 32 });
-const count = 60_000;
+const itemCount = 60_000;
 const longText = "ä".repeat(120);
 
 /** The rows of the sample market's first log entry, extended to 60,000 items. */
@@ -23,7 +23,7 @@ function bootstrapRows(): RowChanges {
   const rows = sampleRows().next().value;
   const hash = new HashSum(rows.counters.hash);
   const items: ItemRow[] = [...changedItems(rows)];
-  for (let id = items.length + 1; id <= count; id++) {
+  for (let id = items.length + 1; id <= itemCount; id++) {
     const item = {
       id: itemId(id),
       name: `${longText}${id}`,
@@ -39,7 +39,7 @@ function bootstrapRows(): RowChanges {
   }
   return {
     ...withItems(rows, items),
-    counters: { ...rows.counters, nextItem: itemId(count + 1), hash: hash.value() },
+    counters: { ...rows.counters, nextItem: itemId(itemCount + 1), hash: hash.value() },
   };
 }
 
@@ -52,14 +52,14 @@ describe("a store with very many items", () => {
     const source = openMemoryStore();
     source.append(logIndex(1), term(1), bootstrapRows());
     const copied = await scratch.open();
-    await copyAll(await source.openSnapshot(), await copied.beginCopy());
+    await copyWholeSnapshot(await source.openSnapshot(), await copied.beginCopy());
     await copied.close();
-    const { store, market } = await scratch.openAnyhow();
-    assert.equal(market.items.length, count);
+    const { store, market } = await scratch.openWithDetails();
+    assert.equal(market.items.length, itemCount);
     const digest = await store.digest();
     assert.deepEqual([digest.computed, digest.problems], [digest.stored, []]);
     const { state } = await store.openSnapshot();
-    assert.equal(state.items.length, count);
+    assert.equal(state.items.length, itemCount);
     assert.deepEqual(state.items.at(-1), (await source.load()).state?.items.at(-1));
     assert.deepEqual(scratch.failures, []);
   });

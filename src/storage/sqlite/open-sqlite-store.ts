@@ -16,16 +16,16 @@ import {
   StoreDamage,
   storeFile,
 } from "./file/damage.ts";
-import type { Identity } from "./file/database.ts";
+import type { ReplicaIdentity } from "./file/database.ts";
 import { type DirectoryLock, lockDirectory } from "./file/directory-lock.ts";
 import { SqliteStore, type SqliteStoreOptions as StoreOptions } from "./sqlite-store.ts";
-import { type ReadThread, startReader, startWriter } from "./store-thread.ts";
+import { type ReadThread, startReaderThread, startWriterThread } from "./store-thread.ts";
 import type { WriterOptions } from "./writer-worker.ts";
 
 export { endRefilling, setStoreAside } from "./file/damage.ts";
 
 export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "pagesMax"> {
-  readonly identity: Identity;
+  readonly identity: ReplicaIdentity;
   /** Whether the cluster is being created. If so, a database that is damaged or already has a state is refused. */
   readonly create: boolean;
   /**
@@ -77,7 +77,7 @@ export async function openSqliteStore(options: SqliteStoreOptions): Promise<Open
       throw opened;
     }
     const setAside = quarantineFiles(dir, opened);
-    return { ...(await openFile(options, lock)), setAside: setAside ?? readRefillNote(dir) };
+    return { ...(await openAndLoadDatabase(options, lock)), setAside: setAside ?? readRefillNote(dir) };
   } catch (error) {
     lock.release();
     throw error;
@@ -89,14 +89,14 @@ async function openUnlessDamaged(
   lock: DirectoryLock,
 ): Promise<LoadedStore | StoreDamage> {
   try {
-    return await openFile(options, lock);
+    return await openAndLoadDatabase(options, lock);
   } catch (error) {
     if (error instanceof StoreDamage) return error;
     throw error;
   }
 }
 
-async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promise<LoadedStore> {
+async function openAndLoadDatabase(options: SqliteStoreOptions, lock: DirectoryLock): Promise<LoadedStore> {
   const { dir, identity, create, onFull, checkpointPages = 4_096, retryMs = 250, pagesMax } = options;
   const file = storeFile(dir);
   let store: SqliteStore | undefined;
@@ -106,15 +106,15 @@ async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promi
     failures.push(failure);
     store?.fail(failure);
   };
-  const writer = startWriter(
+  const writer = startWriterThread(
     { file, identity, create, checkpointPages, retryMs, pagesMax },
     { failed, full: (full) => (store === undefined ? onFull?.(full) : store.setFull(full)) },
   );
   try {
     const extent = await writer.call("open");
-    reader = startReader({ file }, { failed }, extent.size);
+    reader = startReaderThread({ file }, { failed }, extent.size);
     const { state, ...stored } = await reader.call("loadWithoutItems");
-    const market = state === undefined ? emptyMarket() : await readMarket(file, reader, state);
+    const market = state === undefined ? emptyMarket() : await loadMarketWithItems(file, reader, state);
     // The writer's thread may have failed meanwhile.
     if (failures[0] !== undefined) throw failures[0];
     store = new SqliteStore(options, { lock, writer, reader, extent });
@@ -130,7 +130,7 @@ async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promi
  * Builds the market from `state` and the items that it reads from the database; nothing writes them meanwhile.
  * `restoreMarket` validates the whole state, so an error from it means that the file is damaged.
  */
-async function readMarket(file: string, reader: ReadThread, state: MarketState): Promise<Market> {
+async function loadMarketWithItems(file: string, reader: ReadThread, state: MarketState): Promise<Market> {
   const items: ItemRow[] = [];
   try {
     for (let before = -1; items.length > before; ) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
-import { at, goods, named, order, Shop, underKey } from "../../app/fixture.test-support.ts";
+import { at, goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { logIndex, orderNumber, position, term } from "../../lib/units.ts";
@@ -9,7 +9,7 @@ import type { RowChanges } from "../../market/state/state.ts";
 import { noStoredRows } from "../../market/state/stored-rows.ts";
 import { beginTransaction, endTransaction, recordEvent } from "../../market/state/transaction.ts";
 import { integritySince } from "../../market/versions.ts";
-import { findChanges, findOrders } from "../store/all-pages.test-support.ts";
+import { findAllChanges, findAllOrders } from "../store/all-pages.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { Scratch } from "./scratch.test-support.ts";
 
@@ -31,17 +31,17 @@ test("the SQLite and memory stores both return an order's adjustments, metadata,
   const items = [{ name: "Lamp", priceMinor: 500, quantity: 10, terms: { requiresShipping: true } }];
   run({ kind: "found", rules: integritySince, definition: { ...goods, items } });
   run({
-    ...order(underKey(1), "buy", named("Lamp", 4)),
+    ...order(idempotencyKeyId(1), "buy", named("Lamp", 4)),
     adjustments: [{ kind: "discount", amountMinor: -400 }],
     metadata: [{ key: "note", value: "gift" }],
   });
-  run(order(underKey(2), "buy", named("Lamp", 2)));
+  run(order(idempotencyKeyId(2), "buy", named("Lamp", 2)));
   assert.equal(market.items[0]?.committed, 6);
   await store.flush();
-  run({ kind: "cancel", id: underKey(3), order: orderNumber(1) });
+  run({ kind: "cancel", id: idempotencyKeyId(3), order: orderNumber(1) });
   run({
     kind: "return-units",
-    id: underKey(4),
+    id: idempotencyKeyId(4),
     order: number,
     lines: [{ line: 0, quantity: 1 }],
     restock: true,
@@ -61,14 +61,14 @@ test("the SQLite and memory stores both return an order's adjustments, metadata,
     if (isWritten) await store.flush();
     for (const each of [store, model]) {
       assert.deepEqual(await each.order(number), state);
-      assert.deepEqual((await findOrders(each, { limit: 2 })).at(-1), state);
+      assert.deepEqual((await findAllOrders(each, { limit: 2 })).at(-1), state);
       assert.deepEqual(
-        (await findOrders(each, { limit: 2, asOf: position(market.position - 1) })).at(-1),
+        (await findAllOrders(each, { limit: 2, asOf: position(market.position - 1) })).at(-1),
         returned,
       );
     }
   }
-  const feed = await findChanges(store, { through: market.position, limit: 100 });
+  const feed = await findAllChanges(store, { through: market.position, limit: 100 });
   const movements = feed.flatMap(({ changes }) => changes.flatMap((change) => schema.movements(change)));
   assert.deepEqual(
     movements.flatMap(({ committed }) => committed ?? []),

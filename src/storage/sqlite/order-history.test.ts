@@ -3,34 +3,34 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, test } from "node:test";
 import type { OrderState } from "../../market/tables/rows.ts";
-import { findOrders } from "../store/all-pages.test-support.ts";
-import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { findAllOrders } from "../store/all-pages.test-support.ts";
+import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { openSqliteStore } from "./open-sqlite-store.ts";
 import { countOrders } from "./order-history.ts";
 import { Scratch } from "./scratch.test-support.ts";
 
-const data = new Scratch();
-beforeEach(() => data.begin());
-afterEach(() => data.end());
+const scratch = new Scratch();
+beforeEach(() => scratch.begin());
+afterEach(() => scratch.end());
 
 test("countOrders counts the orders placed before each given time, in the database of the most advanced replica", async () => {
   const orders: OrderState[] = [];
   for (const [replica, entries] of [1, 90, 20].entries()) {
-    const dir = join(data.dir, `order-${replica + 1}`);
+    const dir = join(scratch.dir, `order-${replica + 1}`);
     mkdirSync(dir);
     const identity = { cluster: "sample", replica: replica + 1 };
     const store = await openSqliteStore({ dir, identity, create: true, onFatal: assert.fail });
-    appendRange(sampleRows(), 0, entries, [store.store]);
-    if (entries === 90) orders.push(...(await findOrders(store.store, { limit: 100_000 })));
+    appendEntryRange(sampleRows(), 0, entries, [store.store]);
+    if (entries === 90) orders.push(...(await findAllOrders(store.store, { limit: 100_000 })));
     await store.store.close();
   }
-  mkdirSync(join(data.dir, "order-4"));
-  writeFileSync(join(data.dir, "order-4", "orders.sqlite"), "damaged");
+  mkdirSync(join(scratch.dir, "order-4"));
+  writeFileSync(join(scratch.dir, "order-4", "orders.sqlite"), "damaged");
   const times = orders.map(({ order }) => order.at).sort((a, b) => a - b);
   const [from, to] = [times[0] as number, times.at(-1) as number];
   assert.ok(orders.length > 100 && to > from);
   const asked = [from - 5_000, from, ...times.filter((_, i) => i % 7 === 0), to + 1, to + 9_999];
-  const counted = countOrders(data.dir, [[], asked.toSorted((a, b) => a - b)]);
+  const counted = countOrders(scratch.dir, [[], asked.toSorted((a, b) => a - b)]);
   assert.deepEqual(counted?.[0], []);
   const history = counted?.[1] ?? [];
   assert.equal(history.length, asked.length);
@@ -42,5 +42,5 @@ test("countOrders counts the orders placed before each given time, in the databa
 });
 
 test("countOrders returns undefined if the data directory has no replica database", () => {
-  assert.equal(countOrders(data.dir, [[0, 9_999]]), undefined);
+  assert.equal(countOrders(scratch.dir, [[0, 9_999]]), undefined);
 });

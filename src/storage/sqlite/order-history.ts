@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { orderNumber } from "../../lib/units.ts";
-import { ordersBelow } from "../../market/tables/skipped-orders.ts";
+import { countOrdersBelow } from "../../market/tables/skipped-orders.ts";
 import { openReadOnlyView, type ReadOnlyView } from "./read-only-view.ts";
 
 /** How many orders the market had at a given time. */
@@ -22,7 +22,7 @@ export interface OrderCount {
 }
 
 /** Opens a replica's database for reading. Returns `undefined` if it is missing or damaged. */
-function viewOf(directory: string): ReadOnlyView | undefined {
+function tryOpenView(directory: string): ReadOnlyView | undefined {
   try {
     return openReadOnlyView(directory);
   } catch (error) {
@@ -32,16 +32,16 @@ function viewOf(directory: string): ReadOnlyView | undefined {
 }
 
 /** Opens the database of the most advanced replica in this data directory, for reading. */
-function newestView(data: string): ReadOnlyView | undefined {
+function openMostAdvancedView(data: string): ReadOnlyView | undefined {
   const replicas = readdirSync(data).filter((name) => /^order-\d+$/.test(name));
-  const views = replicas.map((name) => viewOf(join(data, name))).filter((view) => view !== undefined);
+  const views = replicas.map((name) => tryOpenView(join(data, name))).filter((view) => view !== undefined);
   const [newest, ...others] = views.sort((a, b) => b.position - a.position);
   for (const view of others) view.close();
   return newest;
 }
 
 /** Counts the orders placed before the time `at`. The caller knows that there are at least `from` of them. */
-function countAt(view: ReadOnlyView, at: number, from: number): OrderCount {
+function countOrdersAt(view: ReadOnlyView, at: number, from: number): OrderCount {
   const isLater = (number: number): boolean => {
     const order = number < view.nextOrder ? view.orderFrom(orderNumber(number)) : undefined;
     return order === undefined || order.at >= at;
@@ -56,7 +56,7 @@ function countAt(view: ReadOnlyView, at: number, from: number): OrderCount {
   }
   low = firstIndexWhere(low, low + step - 1, isLater);
   const last = low === 0 ? undefined : view.orderFrom(orderNumber(low - 1));
-  return { at, orders: ordersBelow(view.skippedOrders, low), position: last?.position ?? 0 };
+  return { at, orders: countOrdersBelow(view.skippedOrders, low), position: last?.position ?? 0 };
 }
 
 /**
@@ -67,9 +67,9 @@ export function countOrders(
   data: string,
   lists: readonly (readonly number[])[],
 ): readonly (readonly OrderCount[])[] | undefined {
-  const view = newestView(data);
+  const view = openMostAdvancedView(data);
   try {
-    return view && lists.map((times) => countsAt(view, times));
+    return view && lists.map((times) => countOrdersAtTimes(view, times));
   } catch (error) {
     if (!(error instanceof Error && error.name === "SqliteError")) throw error;
     return undefined;
@@ -78,8 +78,8 @@ export function countOrders(
   }
 }
 
-function countsAt(view: ReadOnlyView, times: readonly number[]): readonly OrderCount[] {
+function countOrdersAtTimes(view: ReadOnlyView, times: readonly number[]): readonly OrderCount[] {
   const counts: OrderCount[] = [];
-  for (const at of times) counts.push(countAt(view, at, counts.at(-1)?.orders ?? 0));
+  for (const at of times) counts.push(countOrdersAt(view, at, counts.at(-1)?.orders ?? 0));
   return counts;
 }

@@ -10,21 +10,21 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { matchesFilter } from "../store/order-matches.ts";
 import { OrdersPageBuilder } from "../store/orders-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
-import { periodRanges } from "./indexes/clock-steps.ts";
+import { periodRangeFinder } from "./indexes/clock-steps.ts";
 import { fulfillmentFinder } from "./indexes/fulfillment-index.ts";
-import { intersectDescending, type NumbersBelow } from "./indexes/intersect-descending.ts";
+import { type DescendingList, intersectDescending } from "./indexes/intersect-descending.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
 import { searchFinder } from "./search/search-finder.ts";
-import { joinDetails, type OrderStateColumns, stateFromColumns } from "./tables/columns.ts";
-import { changesFinder } from "./tables/tables.ts";
+import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
+import { orderChangesLoader } from "./tables/tables.ts";
 
 /**
  * Selects orders together with the market's next unused item id, so that their item ids can be checked against the same
  * state. That id is NULL during a state copy, when orders may be newer than the items.
  */
-const orderStatesSql = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinDetails}`;
+const orderStatesSql = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinOrderDetailsSql}`;
 
-interface CheckedColumns extends OrderStateColumns {
+interface OrderColumnsWithNextItem extends OrderStateColumns {
   readonly next_item: number | null;
 }
 
@@ -32,8 +32,11 @@ interface CheckedColumns extends OrderStateColumns {
  * Decodes an order, and throws if it refers to an item that does not exist. That is damage, and commands such as a
  * cancellation rely on the order's items.
  */
-function checkedState(row: CheckedColumns, withChanges: (state: OrderState) => OrderState): OrderState {
-  const state = withChanges(stateFromColumns(row));
+function decodeCheckedOrder(
+  row: OrderColumnsWithNextItem,
+  withChanges: (state: OrderState) => OrderState,
+): OrderState {
+  const state = withChanges(orderStateFromColumns(row));
   const next = row.next_item ?? Number.POSITIVE_INFINITY;
   for (const { id } of state.order.lines) {
     assert(
@@ -50,14 +53,14 @@ export interface OrderQueries {
 }
 
 /** The time limit for reading one page of orders. After it, the page is returned with the orders found so far. */
-const pageTimeMs = 50;
+const pageTimeLimitMs = 50;
 /**
  * How many order numbers are examined between two checks of the page's time limit. So every page makes some progress,
  * even on a busy processor.
  */
-const stepsMin = 64;
+const stepsPerTimeCheck = 64;
 
-export function orderQueries(
+export function prepareOrderQueries(
   database: Database.Database,
   now: () => number = () => performance.now(),
 ): OrderQueries {
@@ -72,16 +75,16 @@ export function orderQueries(
   const finder = orderFinder(database);
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofFulfillment = fulfillmentFinder(database);
-  const rangesOf = periodRanges(database);
-  const withChanges = changesFinder(database);
+  const rangesOf = periodRangeFinder(database);
+  const withChanges = orderChangesLoader(database);
 
   /**
    * Reads one order. Throws if an order that should exist is missing, because that is damage, and must not be reported
    * as "no such order". Numbers that a restore skipped are exempt.
    */
   const byNumber = (number: number): OrderState | undefined => {
-    const row = one.get(number) as CheckedColumns | undefined;
-    if (row !== undefined) return checkedState(row, withChanges);
+    const row = one.get(number) as OrderColumnsWithNextItem | undefined;
+    if (row !== undefined) return decodeCheckedOrder(row, withChanges);
     assert(missingOrder.get({ number }) === undefined, () => `order ${number} is missing`);
     return undefined;
   };
@@ -96,8 +99,8 @@ export function orderQueries(
     fulfillment,
     asOf,
     after = -1 as OrderNumber,
-  }: OrderFilter): NumbersBelow[] => {
-    const found: NumbersBelow[] = [];
+  }: OrderFilter): DescendingList[] => {
+    const found: DescendingList[] = [];
     if (reference !== undefined) found.push((before) => finder.ofReference(reference, after, before));
     if (customer !== undefined) found.push((before) => finder.ofCustomer(customer, after, before));
     // A customer or a reference has so few orders that examining them costs less than a scan of the search index.
@@ -131,7 +134,7 @@ export function orderQueries(
     const conditions = conditionLists({ ...filter, after: after as OrderNumber });
     if (conditions.length === 0) {
       for (const row of newest.iterate(after, before)) {
-        const state = checkedState(row as CheckedColumns, (found) =>
+        const state = decodeCheckedOrder(row as OrderColumnsWithNextItem, (found) =>
           matchesFilter(found.order, filter) ? withChanges(found) : found,
         );
         yield { number: state.order.number, state };
@@ -149,10 +152,10 @@ export function orderQueries(
     // Read in one transaction, because index runs may be merged meanwhile.
     byFilter: database.transaction((filter) => {
       const page = new OrdersPageBuilder(filter);
-      const untilMs = now() + pageTimeMs;
+      const untilMs = now() + pageTimeLimitMs;
       let steps = 0;
       for (const { number, state } of candidates(filter)) {
-        const isLate = ++steps % stepsMin === 0 && now() >= untilMs;
+        const isLate = ++steps % stepsPerTimeCheck === 0 && now() >= untilMs;
         if (page.isFull || isLate) return page.partial(number + 1);
         if (state !== undefined && matchesFilter(state.order, filter)) page.add(state.order, state);
       }

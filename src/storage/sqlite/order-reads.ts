@@ -6,7 +6,7 @@
 
 import type { OrderNumber } from "../../lib/units.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
-import { joinPages, withBufferedChanges, withBufferedChangesOf } from "../store/orders-page.ts";
+import { applyBufferedChangesToOrder, applyBufferedChangesToPage, joinPages } from "../store/orders-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import type { WriteBuffer } from "./write-buffer.ts";
 
@@ -21,10 +21,10 @@ export async function readOrders(
   readPage: ReadPage,
   filter: OrderFilter,
 ): Promise<OrdersPage> {
-  const changesOf = buffer.changes();
+  const changesOf = buffer.changesFinder();
   const { page, remaining } = buffer.orders(filter);
   if (remaining === undefined) return page;
-  return joinPages(page, withBufferedChanges(await readPage(remaining), changesOf, filter));
+  return joinPages(page, applyBufferedChangesToPage(await readPage(remaining), changesOf, filter));
 }
 
 export async function readOrdersByNumber(
@@ -32,13 +32,13 @@ export async function readOrdersByNumber(
   readNumbered: ReadOrdersByNumber,
   numbers: readonly OrderNumber[],
 ): Promise<readonly (OrderState | undefined)[]> {
-  const changesOf = buffer.changes();
+  const changesOf = buffer.changesFinder();
   const recent = numbers.map((number) => buffer.order(number));
   const older = numbers.filter((_, place) => recent[place] === undefined);
   const stored = older.length === 0 ? [] : await readNumbered(older);
   let next = 0;
   return recent.map((order) => {
     const state = order === undefined ? stored[next++] : { order, cancellation: undefined };
-    return state && withBufferedChangesOf(state, changesOf(state.order.number));
+    return state && applyBufferedChangesToOrder(state, changesOf(state.order.number));
   });
 }

@@ -8,12 +8,12 @@ import type { StoredReply } from "../../market/state/reply.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import type { Digest } from "../store/port.ts";
-import { recompute } from "../store/recompute.ts";
+import { recomputeStoreDigest } from "../store/recompute.ts";
 import { type AppendOnlyTable, encodeRange, rowFormats } from "../store/row-ranges.ts";
-import { changeQueries } from "./change-queries.ts";
+import { prepareChangeQuery } from "./change-queries.ts";
 import type { StoredKeys } from "./indexes/known-keys.ts";
-import { itemsAfter, loadState, loadWithoutItems } from "./load-state.ts";
-import { orderQueries } from "./order-queries.ts";
+import { loadState, loadWithoutItems, readItemsAfter } from "./load-state.ts";
+import { prepareOrderQueries } from "./order-queries.ts";
 import { revenueQuery } from "./revenue/revenue-query.ts";
 import {
   type JournalColumns,
@@ -25,13 +25,13 @@ import {
   allOrderStates,
   countersFromColumns,
   readCopyMark,
+  readRowsFrom,
   readState,
   readStateRows,
-  rowsFrom,
   type StateBounds,
 } from "./tables/tables.ts";
 
-export type Queries = ReturnType<typeof prepareQueries>;
+export type ReaderQueries = ReturnType<typeof prepareQueries>;
 
 /**
  * How many rows of a snapshot are sent between threads in one message. Receiving that many takes a few milliseconds.
@@ -41,7 +41,7 @@ const rowsPerMessage = 2_000;
 /** One message's share of a snapshot: some rows of one of the state's tables, such as the items. */
 export type SnapshotPart = readonly [table: string, rows: readonly unknown[]];
 
-function* partsOf(state: MarketState): Generator<SnapshotPart, undefined> {
+function* splitStateIntoParts(state: MarketState): Generator<SnapshotPart, undefined> {
   for (const table of schema.tables) {
     const rows = rowsIn(state, table);
     for (let from = 0; from < rows.length; from += rowsPerMessage)
@@ -50,7 +50,7 @@ function* partsOf(state: MarketState): Generator<SnapshotPart, undefined> {
 }
 
 export function prepareQueries(database: Database.Database) {
-  const orders = orderQueries(database);
+  const orders = prepareOrderQueries(database);
   const load = database.transaction(() => loadState(database));
   let snapshot: StateBounds | undefined;
   const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
@@ -60,9 +60,9 @@ export function prepareQueries(database: Database.Database) {
   return {
     load,
     loadWithoutItems: database.transaction(() => loadWithoutItems(database)),
-    itemsAfter: (after: number) => itemsAfter(database, after),
+    itemsAfter: (after: number) => readItemsAfter(database, after),
     orders: orders.byFilter,
-    changes: changeQueries(database, orders.byNumber),
+    changes: prepareChangeQuery(database, orders.byNumber),
     revenue: revenueQuery(database),
     ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.byNumber),
     journalRows: (positions: readonly number[]) =>
@@ -70,9 +70,9 @@ export function prepareQueries(database: Database.Database) {
         const row = journalRow.get(position) as JournalColumns | undefined;
         return row && journalFromColumns(row);
       }),
-    answers: answersQuery(database),
-    keysAfter: keysQuery(database),
-    digest: () => digest(database),
+    answers: storedRepliesQuery(database),
+    keysAfter: idempotencyKeysQuery(database),
+    digest: () => computeDigest(database),
 
     /**
      * Opens a snapshot of the current state. It must be the first call to a dedicated thread, which afterwards runs
@@ -90,7 +90,7 @@ export function prepareQueries(database: Database.Database) {
       if (copying || state === undefined) throw noStateFailure(copying);
       const { definition, counters, sessionAnswers } = state;
       snapshot = counters;
-      unsent = partsOf(state);
+      unsent = splitStateIntoParts(state);
       return { index, term, state: { definition, counters, sessionAnswers } };
     },
 
@@ -102,7 +102,7 @@ export function prepareQueries(database: Database.Database) {
 
     /** Reads a range of the snapshot's rows (see `Snapshot` in port.ts). */
     snapshotRows<Table extends AppendOnlyTable>(table: Table, cursor: number, maxBytes: number): Uint8Array {
-      const rows = rowsFrom(database, table, cursor, present(snapshot, "a snapshot"));
+      const rows = readRowsFrom(database, table, cursor, present(snapshot, "a snapshot"));
       const range = encodeRange(rows, rowFormats[table].write, maxBytes);
       if (countErasures.get() !== erasures) throw customerErasedFailure;
       return range;
@@ -124,7 +124,7 @@ function noStateFailure(copying: boolean): OperatingFailure {
  * Returns a function that looks up the stored replies for idempotency keys, which are concatenated in `keys` at 16
  * bytes each. Most keys are new, so the result lists only those that were found, each with its index in `keys`.
  */
-function answersQuery(database: Database.Database) {
+function storedRepliesQuery(database: Database.Database) {
   // The condition on the key's first four bytes uses the index. The condition on the whole key separates keys that
   // share those bytes.
   const select = database.prepare(
@@ -147,7 +147,7 @@ function answersQuery(database: Database.Database) {
  * Returns a function that reads the idempotency keys of the replies stored after a position, in batches that take a few
  * milliseconds each.
  */
-function keysQuery(database: Database.Database) {
+function idempotencyKeysQuery(database: Database.Database) {
   const select = database.prepare(
     "SELECT unhex(group_concat(hex(key), '')) AS keys, max(position) AS last, max(length(key) <> 16) AS isDamaged " +
       "FROM (SELECT key, position FROM answers WHERE position > +? ORDER BY position LIMIT 10000)",
@@ -166,7 +166,7 @@ function keysQuery(database: Database.Database) {
  * Recomputes the state hash from all rows, which takes minutes for millions of orders. The rows are read in ranges, so
  * that no transaction stays open. Starts over if a customer is erased meanwhile.
  */
-function digest(database: Database.Database, attempts = 3): Digest {
+function computeDigest(database: Database.Database, attempts = 3): Digest {
   const countErasures = database.prepare("SELECT count(*) FROM erasures").pluck();
   const erasures = countErasures.get();
   const state = database.transaction(() => {
@@ -175,13 +175,13 @@ function digest(database: Database.Database, attempts = 3): Digest {
     if (copying || row === undefined) throw noStateFailure(copying);
     return { counters: countersFromColumns(row), ...readStateRows(database) };
   })();
-  const computed = recompute({
+  const computed = recomputeStoreDigest({
     state,
     orders: allOrderStates(database, state.counters),
-    journal: rowsFrom(database, "journal", 0, state.counters),
-    answers: rowsFrom(database, "answers", 0, state.counters),
+    journal: readRowsFrom(database, "journal", 0, state.counters),
+    answers: readRowsFrom(database, "answers", 0, state.counters),
   });
   if (countErasures.get() === erasures) return computed;
   if (attempts === 1) throw customerErasedFailure;
-  return digest(database, attempts - 1);
+  return computeDigest(database, attempts - 1);
 }

@@ -5,9 +5,9 @@ import Database from "better-sqlite3";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { position } from "../../lib/units.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
-import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { openReadOnlyView } from "./read-only-view.ts";
-import { fill, refused, Scratch } from "./scratch.test-support.ts";
+import { createFilledDatabase, failsWithWrongData, Scratch } from "./scratch.test-support.ts";
 
 describe("a read-only view of a replica's database", () => {
   const scratch = new Scratch();
@@ -25,12 +25,12 @@ describe("a read-only view of a replica's database", () => {
   it("a read-only view keeps showing the state at which it was opened, while the replica writes more orders", async () => {
     const store = await scratch.open();
     const entries = sampleRows();
-    appendRange(entries, 0, 20, [store]);
+    appendEntryRange(entries, 0, 20, [store]);
     await store.flush();
     const view = openReadOnlyView(scratch.dir);
     assert.ok(view !== undefined);
     assert.equal(view.index, 20);
-    appendRange(entries, 20, 40, [store]);
+    appendEntryRange(entries, 20, 40, [store]);
     await store.flush();
     const seen = [...view.orders(view.position)];
     assert.equal(seen.length, view.nextOrder);
@@ -43,7 +43,7 @@ describe("a read-only view of a replica's database", () => {
     async () => {
       const store = await scratch.open({ checkpointPages: 20 });
       const entries = sampleRows();
-      appendRange(entries, 0, 100, [store]);
+      appendEntryRange(entries, 0, 100, [store]);
       await store.flush();
       const view = openReadOnlyView(scratch.dir);
       assert.ok(view !== undefined);
@@ -52,7 +52,7 @@ describe("a read-only view of a replica's database", () => {
         seen.push(state);
         if (seen.length !== 10) continue;
         for (let at = 100; at < 400; at += 10) {
-          appendRange(entries, at, at + 10, [store]);
+          appendEntryRange(entries, at, at + 10, [store]);
           await store.flush();
         }
         const { size } = statSync(`${scratch.file}-wal`);
@@ -67,7 +67,7 @@ describe("a read-only view of a replica's database", () => {
   );
 
   it("a read-only view lists exactly the orders up to a given position, in ascending order of number", async () => {
-    await fill(scratch, 30);
+    await createFilledDatabase(scratch, 30);
     const all = numbers(Number.MAX_SAFE_INTEGER);
     assert.deepEqual(
       all,
@@ -84,7 +84,7 @@ describe("a read-only view of a replica's database", () => {
   longTest(
     "a read-only view shows a cancelled order as not cancelled at a position before its cancellation",
     async () => {
-      await fill(scratch, 60);
+      await createFilledDatabase(scratch, 60);
       const view = openReadOnlyView(scratch.dir);
       assert.ok(view !== undefined);
       const cancelled = [...view.orders(view.position)].filter(
@@ -108,14 +108,14 @@ describe("a read-only view of a replica's database", () => {
     await (await scratch.open()).close();
     assert.equal(openReadOnlyView(scratch.dir), undefined);
     writeFileSync(scratch.file, "x".repeat(10_000));
-    assert.throws(() => openReadOnlyView(scratch.dir), refused(/damaged/));
+    assert.throws(() => openReadOnlyView(scratch.dir), failsWithWrongData(/damaged/));
   });
 
   it("openReadOnlyView closes its SQLite connection when it fails to read the database", async () => {
-    await fill(scratch, 5);
+    await createFilledDatabase(scratch, 5);
     const database = new Database(scratch.file, { timeout: 0 });
     database.exec("UPDATE state SET hashes = '['");
-    assert.throws(() => openReadOnlyView(scratch.dir), refused(/cannot be read/));
+    assert.throws(() => openReadOnlyView(scratch.dir), failsWithWrongData(/cannot be read/));
     // This proves that the view closed its connection: the journal mode can be changed only while no other connection
     // is open.
     assert.equal(database.pragma("journal_mode = DELETE", { simple: true }), "delete");

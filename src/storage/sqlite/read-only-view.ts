@@ -13,7 +13,7 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { type SkippedRange, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { storeFile } from "./file/damage.ts";
 import { openFromOtherProcess, setUpOrClose } from "./file/database.ts";
-import { readFailure } from "./file/file-failure.ts";
+import { toReadFailure } from "./file/file-failure.ts";
 import { readTable } from "./tables/described-tables.ts";
 import { allOrderStates, countersFromColumns, readCopyMark, readState } from "./tables/tables.ts";
 
@@ -68,7 +68,7 @@ export function openReadOnlyView(dir: string): ReadOnlyView | undefined {
       return view;
     });
   } catch (error) {
-    throw readFailure(file, error, true);
+    throw toReadFailure(file, error, true);
   }
 }
 
@@ -100,14 +100,14 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
     skus: new Map(database.prepare<[], [ItemId, string]>("SELECT item, sku FROM skus").raw().all()),
     hasReturns: database.prepare("SELECT 1 FROM returns LIMIT 1").get() !== undefined,
     hasLocations: database.prepare("SELECT 1 FROM locations LIMIT 1").get() !== undefined,
-    orders: (through) => ordersThrough(database, nextOrder, through < position ? through : position),
+    orders: (through) => ordersUpToPosition(database, nextOrder, through < position ? through : position),
     orderFrom,
     timeAt,
     close: () => database.close(),
   };
 }
 
-function* ordersThrough(
+function* ordersUpToPosition(
   database: Database.Database,
   nextOrder: OrderNumber,
   through: Position,

@@ -8,9 +8,9 @@ import type { ThreadData } from "../../lib/threads/start-thread.ts";
 import { lowerThreadPriority } from "../../lib/threads/thread-priority.ts";
 import { StoreDamage } from "./file/damage.ts";
 import { openForReading } from "./file/database.ts";
-import { failedReport, readFailure } from "./file/file-failure.ts";
-import type { Call, ThreadReport } from "./file/thread-messages.ts";
-import { prepareQueries, type Queries } from "./queries.ts";
+import { threadFailureReport, toReadFailure } from "./file/file-failure.ts";
+import type { ThreadCall, ThreadReport } from "./file/thread-messages.ts";
+import { prepareQueries, type ReaderQueries } from "./queries.ts";
 
 export interface ReaderOptions {
   readonly file: string;
@@ -22,36 +22,37 @@ export interface ReaderOptions {
  * The queries whose errors only reject the call, unless the database is damaged. They must not end the thread, because
  * they may run in the shared reader thread that the replica depends on (list-reader.ts).
  */
-const listQueries: readonly string[] = ["orders", "changes", "revenue"] satisfies (keyof Queries)[];
+const nonFatalQueries: readonly string[] = ["orders", "changes", "revenue"] satisfies (keyof ReaderQueries)[];
 
-const port = present(parentPort, "the thread that started the reader");
+const storePort = present(parentPort, "the thread that started the reader");
 const { file, inBackground = false } = (workerData as ThreadData<ReaderOptions>).data;
 
 try {
   if (inBackground) lowerThreadPriority();
   const database = openForReading(file);
   const queries: Readonly<Record<string, (...args: never[]) => unknown>> = { ...prepareQueries(database) };
-  port.on("message", (call: Call | "close") => {
+  storePort.on("message", (call: ThreadCall | "close") => {
     if (call === "close") {
       database.close();
-      port.close();
+      storePort.close();
       return;
     }
     try {
       const result = queries[call.name]?.(...(call.args as never[]));
-      port.postMessage({ kind: "result", id: call.id, result } satisfies ThreadReport);
+      storePort.postMessage({ kind: "result", id: call.id, result } satisfies ThreadReport);
     } catch (error) {
-      const failure = readFailure(file, error, false);
+      const failure = toReadFailure(file, error, false);
       const { code, message } = failure;
-      if (failure instanceof StoreDamage || !listQueries.includes(call.name)) fail(failure);
-      else port.postMessage({ kind: "rejected", id: call.id, code, message } satisfies ThreadReport);
+      if (failure instanceof StoreDamage || !nonFatalQueries.includes(call.name))
+        reportFailureAndExit(failure);
+      else storePort.postMessage({ kind: "rejected", id: call.id, code, message } satisfies ThreadReport);
     }
   });
 } catch (error) {
-  fail(readFailure(file, error, true));
+  reportFailureAndExit(toReadFailure(file, error, true));
 }
 
-function fail(failure: OperatingFailure): void {
-  port.postMessage(failedReport(failure));
-  port.close();
+function reportFailureAndExit(failure: OperatingFailure): void {
+  storePort.postMessage(threadFailureReport(failure));
+  storePort.close();
 }

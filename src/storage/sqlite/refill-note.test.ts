@@ -5,13 +5,13 @@ import { afterEach, beforeEach, describe, it, mock } from "node:test";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { readRefillNote } from "./file/damage.ts";
 import { endRefilling, setStoreAside } from "./open-sqlite-store.ts";
-import { fill, Scratch } from "./scratch.test-support.ts";
+import { createFilledDatabase, Scratch } from "./scratch.test-support.ts";
 
 /**
  * Calls `run` as if the process were killed after `calls` file operations: any later operation throws, and has no
  * effect. Returns whether that happened.
  */
-function endsAfter(calls: number, run: () => void): boolean {
+function runKilledAfter(calls: number, run: () => void): boolean {
   let left = calls;
   const names = ["writeFileSync", "renameSync", "rmSync"] as const;
   const mocks = names.map((name) => {
@@ -43,13 +43,13 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
 
   it("a quarantined database is reported at every start, until its replacement has been refilled", async () => {
     writeFileSync(scratch.file, "not a database");
-    const first = await scratch.openAnyhow();
+    const first = await scratch.openWithDetails();
     await first.store.close();
-    const second = await scratch.openAnyhow();
+    const second = await scratch.openWithDetails();
     assert.deepEqual(second.setAside, first.setAside);
     await second.store.close();
     endRefilling(scratch.dir);
-    assert.equal((await scratch.openAnyhow()).setAside, undefined);
+    assert.equal((await scratch.openWithDetails()).setAside, undefined);
   });
 
   longTest(
@@ -58,8 +58,8 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
       const lying = { "": "not a database", "-wal": "frames", "-shm": "an index" };
       for (let calls = 0; ; calls++) {
         for (const [suffix, content] of Object.entries(lying)) writeFileSync(scratch.file + suffix, content);
-        const ended = endsAfter(calls, () => setStoreAside(scratch.dir));
-        const { store, setAside } = await scratch.openAnyhow();
+        const ended = runKilledAfter(calls, () => setStoreAside(scratch.dir));
+        const { store, setAside } = await scratch.openWithDetails();
         const what = `${calls} calls`;
         // A kill before the first file operation loses the request to quarantine. The next start then finds the damage
         // by itself.
@@ -83,13 +83,13 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
   longTest("a damaged database is quarantined even if the refill note cannot be written", async () => {
     writeFileSync(scratch.file, "not a database");
     mkdirSync(note());
-    assert.equal((await scratch.openAnyhow()).setAside?.file, `${scratch.file}.set-aside-1`);
+    assert.equal((await scratch.openWithDetails()).setAside?.file, `${scratch.file}.set-aside-1`);
   });
 
   longTest(
     "an unreadable refill note is reported as such, and does not prevent the store from opening",
     async () => {
-      await fill(scratch, 5);
+      await createFilledDatabase(scratch, 5);
       const garbage = [
         "",
         "{",
@@ -105,7 +105,7 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
         assert.match(reason, /orders\.sqlite\.refilling exists, but cannot be read/);
         assert.equal(file, undefined);
       }
-      const { store, setAside } = await scratch.openAnyhow();
+      const { store, setAside } = await scratch.openWithDetails();
       assert.deepEqual([setAside, store.flushed], [readRefillNote(scratch.dir), 5]);
       endRefilling(scratch.dir);
       assert.ok(!existsSync(note()));

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type FailureCode, OperatingFailure } from "../../lib/failure.ts";
 import type { Store } from "../store/port.ts";
-import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { type OpenedStore, openSqliteStore, type SqliteStoreOptions } from "./open-sqlite-store.ts";
 import type { SqliteStore } from "./sqlite-store.ts";
 
-export const identity = { cluster: "sample", replica: 1 };
+export const sampleIdentity = { cluster: "sample", replica: 1 };
 
 export class Scratch {
   dir = "";
@@ -26,13 +26,13 @@ export class Scratch {
   }
 
   async open(options: Partial<SqliteStoreOptions> = {}): Promise<SqliteStore> {
-    return (await this.openAnyhow(options)).store;
+    return (await this.openWithDetails(options)).store;
   }
 
-  async openAnyhow(options: Partial<SqliteStoreOptions> = {}): Promise<OpenedStore> {
+  async openWithDetails(options: Partial<SqliteStoreOptions> = {}): Promise<OpenedStore> {
     const opened = await openSqliteStore({
       dir: this.dir,
-      identity,
+      identity: sampleIdentity,
       create: false,
       onFatal: (failure) => this.failures.push(failure),
       ...options,
@@ -54,14 +54,14 @@ export class Scratch {
 const filledFiles = new Map<number, Buffer>();
 
 /** Creates a closed database with this many sample log entries in the scratch directory. */
-export async function fill(scratch: Scratch, entryCount: number): Promise<void> {
+export async function createFilledDatabase(scratch: Scratch, entryCount: number): Promise<void> {
   const filled = filledFiles.get(entryCount);
   if (filled !== undefined) {
     writeFileSync(scratch.file, filled);
     return;
   }
   const store = await scratch.open();
-  appendRange(sampleRows(), 0, entryCount, [store]);
+  appendEntryRange(sampleRows(), 0, entryCount, [store]);
   await store.close();
   filledFiles.set(entryCount, readFileSync(scratch.file));
 }
@@ -73,4 +73,4 @@ export const failsWith = (code: FailureCode, message: RegExp) => (error: unknown
   return true;
 };
 
-export const refused = (message: RegExp) => failsWith("wrong-data", message);
+export const failsWithWrongData = (message: RegExp) => failsWith("wrong-data", message);

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { goods, named, order, Shop, underKey } from "../../app/fixture.test-support.ts";
+import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { itemId, logIndex, orderNumber, position, term } from "../../lib/units.ts";
-import { findChanges, findOrders } from "../store/all-pages.test-support.ts";
+import { findAllChanges, findAllOrders } from "../store/all-pages.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
 import { openSqliteStore } from "./open-sqlite-store.ts";
@@ -31,7 +31,7 @@ test("orders on both sides of skipped order numbers can be looked up, listed, su
     return store;
   };
   const skip = (next: number): Command => ({ kind: "skip-orders", next: orderNumber(next) });
-  const buy = (key: number): Command => order(underKey(key), "buy", named("Rope", 1));
+  const buy = (key: number): Command => order(idempotencyKeyId(key), "buy", named("Rope", 1));
   const found: Command = { kind: "found", rules: latestRules, definition: goods };
   const { rows } = new Shop().run([found, skip(5), buy(1), buy(2), skip(9), skip(1e8), buy(3), skip(2e8)]);
   const at = rows.orders[0]?.at ?? assert.fail();
@@ -51,13 +51,13 @@ test("orders on both sides of skipped order numbers can be looked up, listed, su
       [{ after: orderNumber(8) }, [1e8]],
       [{ before: orderNumber(8) }, [6, 5]],
     ] as const) {
-      const listed = await findOrders(store, { ...filter, limit: 9 });
+      const listed = await findAllOrders(store, { ...filter, limit: 9 });
       assert.deepEqual(
         listed.map((state) => state.order.number),
         expected,
       );
     }
-    const feed = await findChanges(store, { through: position(8), limit: 1 });
+    const feed = await findAllChanges(store, { through: position(8), limit: 1 });
     assert.deepEqual(
       feed.map((row) => row.position),
       [3, 4, 7],

@@ -3,9 +3,9 @@ import { statSync } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import Database from "better-sqlite3";
 import { openMemoryStore } from "../store/memory-store.ts";
-import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { prepareQueries } from "./queries.ts";
-import { failsWith, fill, Scratch } from "./scratch.test-support.ts";
+import { createFilledDatabase, failsWith, Scratch } from "./scratch.test-support.ts";
 
 describe("snapshots of the SQLite store", () => {
   const scratch = new Scratch();
@@ -14,7 +14,7 @@ describe("snapshots of the SQLite store", () => {
 
   it("a store allows two open snapshots, and refuses a third until one is closed", async () => {
     const store = await scratch.open();
-    appendRange(sampleRows(), 0, 10, [store]);
+    appendEntryRange(sampleRows(), 0, 10, [store]);
     const [first] = await Promise.all([store.openSnapshot(), store.openSnapshot()]);
     await assert.rejects(store.openSnapshot(), failsWith("unavailable", /2 snapshots are open/));
     await first.close();
@@ -28,14 +28,14 @@ describe("snapshots of the SQLite store", () => {
     const store = await scratch.open();
     for (let i = 0; i < 3; i++)
       await assert.rejects(store.openSnapshot(), failsWith("unavailable", /is empty/));
-    appendRange(sampleRows(), 0, 10, [store]);
+    appendEntryRange(sampleRows(), 0, 10, [store]);
     await store.openSnapshot();
     assert.equal(scratch.failures.length, 0);
   });
 
   it("at the limit of open snapshots, a new one replaces an old one only if that has been idle long enough", async (t) => {
     const store = await scratch.open({ snapshotIdleMs: 200 });
-    appendRange(sampleRows(), 0, 10, [store]);
+    appendEntryRange(sampleRows(), 0, 10, [store]);
     await store.flush();
     // Start the fake clock at an integer: with a fraction, rounding could make a difference of 200 ms slightly smaller.
     let nowMs = Math.ceil(performance.now());
@@ -58,12 +58,12 @@ describe("snapshots of the SQLite store", () => {
   it("an open snapshot holds no transaction between reads, so SQLite's write-ahead log stays small", async () => {
     const store = await scratch.open({ checkpointPages: 20 });
     const [entries, model] = [sampleRows(), openMemoryStore()];
-    appendRange(entries, 0, 100, [store, model]);
+    appendEntryRange(entries, 0, 100, [store, model]);
     const [snapshot, expected] = [await store.openSnapshot(), await model.openSnapshot()];
     const first = await snapshot.rows("orders", 0, 100);
     let written = 0;
     for (let at = 100; at < 400; at += 10) {
-      appendRange(entries, at, at + 10, [store]);
+      appendEntryRange(entries, at, at + 10, [store]);
       await store.flush();
       written += 10;
     }
@@ -76,7 +76,7 @@ describe("snapshots of the SQLite store", () => {
   });
 
   it("a snapshot's items are sent between threads in parts of 2,000, so that the event loop is not blocked", async () => {
-    await fill(scratch, 20);
+    await createFilledDatabase(scratch, 20);
     const count = 5_000;
     const database = new Database(scratch.file);
     const first = Number(database.prepare("SELECT next_item FROM state").pluck().get());
@@ -101,7 +101,7 @@ describe("snapshots of the SQLite store", () => {
 
   it("closing the store closes its open snapshots", async () => {
     const store = await scratch.open();
-    appendRange(sampleRows(), 0, 10, [store]);
+    appendEntryRange(sampleRows(), 0, 10, [store]);
     const snapshot = await store.openSnapshot();
     await store.close();
     await assert.rejects(snapshot.rows("orders", 0, 100), failsWith("unavailable", /closed/));

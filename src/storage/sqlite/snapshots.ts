@@ -10,9 +10,9 @@
 import { schema } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { MarketState } from "../../market/state/state.ts";
-import { tablesWith } from "../../market/tables/table.ts";
+import { rowsByTableName } from "../../market/tables/table.ts";
 import type { Snapshot } from "../store/port.ts";
-import type { Queries, SnapshotPart } from "./queries.ts";
+import type { ReaderQueries, SnapshotPart } from "./queries.ts";
 import type { ReadThread } from "./store-thread.ts";
 
 /**
@@ -21,7 +21,8 @@ import type { ReadThread } from "./store-thread.ts";
  */
 const snapshotsMax = 2;
 
-const refusal = (message: string): OperatingFailure => new OperatingFailure("unavailable", message);
+const unavailableFailure = (message: string): OperatingFailure =>
+  new OperatingFailure("unavailable", message);
 
 interface PooledSnapshot {
   /** When the snapshot's last read ended, on the monotonic clock. Infinity while a read is in progress. */
@@ -33,7 +34,7 @@ export class SnapshotPool {
   readonly #startThread: () => ReadThread;
   readonly #idleMs: number;
   /** The number of snapshots, each with its own thread, including those that are still being opened. */
-  #count = 0;
+  #openCount = 0;
   readonly #snapshots = new Set<PooledSnapshot>();
   #closed = false;
 
@@ -45,27 +46,29 @@ export class SnapshotPool {
 
   /** Opens a snapshot of the database, after waiting for `flushed()` to write the buffered rows. */
   async open(flushed: () => Promise<void>): Promise<Snapshot> {
-    if (this.#count >= snapshotsMax) await this.#closeIdle();
-    if (this.#count >= snapshotsMax)
-      throw refusal(`${snapshotsMax} snapshots are open already; try again later`);
-    this.#count++;
+    if (this.#openCount >= snapshotsMax) await this.#closeLongestIdle();
+    if (this.#openCount >= snapshotsMax)
+      throw unavailableFailure(`${snapshotsMax} snapshots are open already; try again later`);
+    this.#openCount++;
     let thread: ReadThread | undefined;
     try {
       await flushed();
-      if (this.#closed) throw refusal("the store is closed");
+      if (this.#closed) throw unavailableFailure("the store is closed");
       thread = this.#startThread();
       const reader = thread;
-      const state = await collectState(await reader.call("openSnapshot"), () => reader.call("snapshotPart"));
-      if (this.#closed) throw refusal("the store is closed");
-      return this.#add(thread, state);
+      const state = await assembleSnapshotState(await reader.call("openSnapshot"), () =>
+        reader.call("snapshotPart"),
+      );
+      if (this.#closed) throw unavailableFailure("the store is closed");
+      return this.#registerSnapshot(thread, state);
     } catch (error) {
       await thread?.close();
-      this.#count--;
+      this.#openCount--;
       throw error;
     }
   }
 
-  #add(thread: ReadThread, state: Pick<Snapshot, "index" | "term" | "state">): Snapshot {
+  #registerSnapshot(thread: ReadThread, state: Pick<Snapshot, "index" | "term" | "state">): Snapshot {
     let closeReason = "";
     let closing: Promise<void> | undefined;
     const snapshot: PooledSnapshot = {
@@ -74,7 +77,7 @@ export class SnapshotPool {
         closeReason ||= reason;
         closing ??= thread.close().then(() => {
           this.#snapshots.delete(snapshot);
-          this.#count--;
+          this.#openCount--;
         });
         return closing;
       },
@@ -84,7 +87,7 @@ export class SnapshotPool {
     return {
       ...state,
       async rows(table, cursor, maxBytes) {
-        if (closing !== undefined) throw refusal(closeReason);
+        if (closing !== undefined) throw unavailableFailure(closeReason);
         snapshot.usedMs = Number.POSITIVE_INFINITY;
         reads++;
         try {
@@ -98,7 +101,7 @@ export class SnapshotPool {
   }
 
   /** Close the snapshot that has been idle for longest, if it has been idle for long enough. */
-  async #closeIdle(): Promise<void> {
+  async #closeLongestIdle(): Promise<void> {
     const [longest] = [...this.#snapshots].sort((a, b) => a.usedMs - b.usedMs);
     if (longest === undefined || performance.now() - longest.usedMs < this.#idleMs) return;
     await longest.close(
@@ -116,11 +119,11 @@ export class SnapshotPool {
  * Assembles a snapshot's complete state from the result of `openSnapshot` and all the parts that `nextPart` returns
  * (see queries.ts).
  */
-export async function collectState(
-  { index, term, state }: ReturnType<Queries["openSnapshot"]>,
+export async function assembleSnapshotState(
+  { index, term, state }: ReturnType<ReaderQueries["openSnapshot"]>,
   nextPart: () => SnapshotPart | undefined | Promise<SnapshotPart | undefined>,
 ): Promise<Pick<Snapshot, "index" | "term" | "state">> {
-  const tables = tablesWith(schema.tables, () => []) as Readonly<Record<string, unknown[]>>;
+  const tables = rowsByTableName(schema.tables, () => []) as Readonly<Record<string, unknown[]>>;
   for (let part = await nextPart(); part !== undefined; part = await nextPart())
     tables[part[0]]?.push(...part[1]);
   return { index, term, state: { ...tables, ...state } as MarketState };

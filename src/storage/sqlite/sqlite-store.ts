@@ -30,7 +30,7 @@ import type { RowChanges } from "../../market/state/state.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
-import { takesEveryOrder } from "../store/order-matches.ts";
+import { needsNoOrderContent } from "../store/order-matches.ts";
 import type {
   Digest,
   IncomingCopy,
@@ -44,11 +44,11 @@ import { encodeRange } from "../store/row-ranges.ts";
 import { markDamaged, StoreDamage, storeFile } from "./file/damage.ts";
 import type { DirectoryLock } from "./file/directory-lock.ts";
 import type { StateSize } from "./file/thread-messages.ts";
-import { KnownKeys } from "./indexes/known-keys.ts";
+import { KnownIdempotencyKeys } from "./indexes/known-keys.ts";
 import { ListReader } from "./list-reader.ts";
 import { readOrders, readOrdersByNumber } from "./order-reads.ts";
 import { SnapshotPool } from "./snapshots.ts";
-import { type ReadThread, startReader, type WriteThread } from "./store-thread.ts";
+import { type ReadThread, startReaderThread, type WriteThread } from "./store-thread.ts";
 import { putHash } from "./tables/columns.ts";
 import { Turns } from "./turns.ts";
 import { WriteBuffer } from "./write-buffer.ts";
@@ -58,7 +58,7 @@ import type { CopyStep, WriterCalls } from "./writer-worker.ts";
  * The pause between two write transactions. It is skipped if the next group of entries is full, or a caller is waiting
  * for a flush.
  */
-const pauseMs = 400;
+const transactionPauseMs = 400;
 /**
  * The longer pause that follows a write transaction with at least `orderBytes` of orders. Under load, each transaction
  * mostly rewrites the same items and index pages, so fewer transactions save a quarter of the writer's work.
@@ -69,9 +69,9 @@ const pauseUnderLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
  * Log entries that change only the counters, such as most ticks, cause a write only once this many entries are
  * unwritten. Meanwhile they are safe in the log.
  */
-const emptyEntriesMax = 30;
+const counterOnlyEntriesMax = 30;
 
-const isEmpty = ({ counters: _, ...rows }: RowChanges): boolean =>
+const changesOnlyCounters = ({ counters: _, ...rows }: RowChanges): boolean =>
   Object.values(rows).every((each) => Array.isArray(each) && each.length === 0);
 
 /** After searching a large write buffer, the next search waits for this multiple of the time that the search took. */
@@ -114,7 +114,8 @@ interface FlushWaiter extends PromiseWithResolvers<void> {
   readonly index: LogIndex;
 }
 
-const unavailable = (message: string): OperatingFailure => new OperatingFailure("unavailable", message);
+const unavailableFailure = (message: string): OperatingFailure =>
+  new OperatingFailure("unavailable", message);
 
 export class SqliteStore implements Store {
   readonly #options: SqliteStoreOptions;
@@ -126,29 +127,29 @@ export class SqliteStore implements Store {
    * delay them.
    */
   #applyReader: ReadThread | undefined;
-  readonly #lists: ListReader;
+  readonly #listReads: ListReader;
   /**
    * Reads revenue reports. They have their own queue, because a report may take long and must not delay order lists or
    * the change feed.
    */
-  readonly #reports: ListReader;
+  readonly #reportReads: ListReader;
   readonly #snapshots: SnapshotPool;
   /** Serialises the searches of a large write buffer. */
-  readonly #searches = new Turns();
+  readonly #bufferSearchTurns = new Turns();
 
   readonly #buffer = new WriteBuffer();
-  #keys = this.#knownKeys();
+  #storedKeys = this.#createKeyTracker();
   #writing = false;
-  #appended: LogIndex;
-  #flushed: LogIndex;
+  #appendedIndex: LogIndex;
+  #flushedIndex: LogIndex;
   /**
    * The index of the last appended log entry that requires a write transaction. Entries that change only the counters
    * may wait.
    */
-  #due = 0;
-  #size: StateSize;
+  #dueIndex = 0;
+  #stateSize: StateSize;
   #copying: boolean;
-  #full = false;
+  #isDiskFull = false;
 
   /** Callers that wait for a flush, in ascending order of log index. */
   #flushWaiters: FlushWaiter[] = [];
@@ -163,30 +164,30 @@ export class SqliteStore implements Store {
     this.#lock = lock;
     this.#writer = writer;
     this.#reader = reader;
-    this.#lists = this.#listReader();
-    this.#reports = this.#listReader();
-    this.#appended = extent.index;
-    this.#flushed = extent.index;
-    this.#size = extent.size;
+    this.#listReads = this.#createListReader();
+    this.#reportReads = this.#createListReader();
+    this.#appendedIndex = extent.index;
+    this.#flushedIndex = extent.index;
+    this.#stateSize = extent.size;
     this.#copying = extent.copying;
     this.#snapshots = new SnapshotPool(
-      () => this.#startReader((failure) => this.#failIfDamaged(failure), false, this.#size),
+      () => this.#startReader((failure) => this.#failIfDamaged(failure), false, this.#stateSize),
       options.snapshotIdleMs ?? 30_000,
     );
   }
 
   get flushed(): LogIndex {
-    return this.#flushed;
+    return this.#flushedIndex;
   }
 
   /** The number of appended log entries that are due to be written to the database. */
   get behind(): number {
-    return Math.max(0, this.#due - this.#flushed);
+    return Math.max(0, this.#dueIndex - this.#flushedIndex);
   }
 
   /** Whether the disk is full. While it is, appended rows wait in the write buffer. */
   get full(): boolean {
-    return this.#full;
+    return this.#isDiskFull;
   }
 
   async load(): Promise<LoadedState> {
@@ -196,22 +197,23 @@ export class SqliteStore implements Store {
 
   append(index: LogIndex, term: Term, rows: RowChanges): void {
     assert(
-      index > this.#appended,
-      () => `cannot append entry ${index}: the store is at index ${this.#appended}`,
+      index > this.#appendedIndex,
+      () => `cannot append entry ${index}: the store is at index ${this.#appendedIndex}`,
     );
     assert(!this.#copying, "nothing is appended while a copy is under way");
     if (this.#failure !== undefined) throw this.#failure;
-    this.#appended = index;
-    this.#size = {
+    this.#appendedIndex = index;
+    this.#stateSize = {
       items: rows.counters.nextItem - 1,
       otherRows: rows.tables.reduce(
         (sum, each) => sum + (each.table === itemsTable.name ? 0 : each.rows.length),
-        this.#size.otherRows,
+        this.#stateSize.otherRows,
       ),
     };
-    if (index - this.#flushed >= emptyEntriesMax || !isEmpty(rows)) this.#due = index;
+    if (index - this.#flushedIndex >= counterOnlyEntriesMax || !changesOnlyCounters(rows))
+      this.#dueIndex = index;
     this.#buffer.add(index, term, rows);
-    for (const { id } of rows.answers) if (id.kind === "key") this.#keys.add(id.key);
+    for (const { id } of rows.answers) if (id.kind === "key") this.#storedKeys.add(id.key);
     this.#startNextTransaction();
   }
 
@@ -221,7 +223,7 @@ export class SqliteStore implements Store {
    */
   #startNextTransaction(): void {
     if (this.#writing || this.#failure !== undefined || this.#buffer.empty) return;
-    if (this.#closing && this.#full) return;
+    if (this.#closing && this.#isDiskFull) return;
     const urgent = this.#buffer.isGroupFull || this.#flushWaiters.length > 0;
     if (!urgent && (this.#pauseTimer !== undefined || this.behind === 0)) return;
     const pauseMsLeft = urgent ? 0 : this.#pausedUntil - performance.now();
@@ -237,20 +239,21 @@ export class SqliteStore implements Store {
     this.#pauseTimer = undefined;
     this.#writing = true;
     const group = this.#buffer.sealOldest();
-    const nextPauseMs = group.orders.length < pauseUnderLoad.orderBytes ? pauseMs : pauseUnderLoad.pauseMs;
+    const nextPauseMs =
+      group.orders.length < pauseUnderLoad.orderBytes ? transactionPauseMs : pauseUnderLoad.pauseMs;
     this.#writer.call("write", group).then(
-      () => this.#written(nextPauseMs),
+      () => this.#onTransactionDone(nextPauseMs),
       (failure) => this.fail(failure),
     );
   }
 
-  #written(nextPauseMs: number): void {
+  #onTransactionDone(nextPauseMs: number): void {
     this.#writing = false;
-    this.#flushed = this.#buffer.removeWritten();
+    this.#flushedIndex = this.#buffer.removeWritten();
     this.#pausedUntil = performance.now() + nextPauseMs;
     let done = 0;
     for (const waiting of this.#flushWaiters) {
-      if (waiting.index > this.#flushed) break;
+      if (waiting.index > this.#flushedIndex) break;
       waiting.resolve();
       done++;
     }
@@ -260,8 +263,8 @@ export class SqliteStore implements Store {
   }
 
   setFull(full: boolean): void {
-    this.#full = full;
-    if (full && this.#closing) this.#giveUp();
+    this.#isDiskFull = full;
+    if (full && this.#closing) this.#abandonUnwrittenRows();
     this.#options.onFull?.(full);
   }
 
@@ -269,7 +272,7 @@ export class SqliteStore implements Store {
   fail(failure: OperatingFailure): void {
     if (this.#failure !== undefined) return;
     this.#failure = failure;
-    this.#stopWaiting(failure);
+    this.#rejectWaiters(failure);
     if (failure instanceof StoreDamage) markDamaged(this.#options.dir, failure);
     this.#options.onFatal(failure);
   }
@@ -282,7 +285,7 @@ export class SqliteStore implements Store {
     if (failure instanceof StoreDamage) this.fail(failure);
   }
 
-  #stopWaiting(failure: OperatingFailure): void {
+  #rejectWaiters(failure: OperatingFailure): void {
     clearTimeout(this.#pauseTimer);
     this.#pauseTimer = undefined;
     for (const { reject } of [...this.#flushWaiters.splice(0), ...this.#capacityWaiters.splice(0)])
@@ -291,19 +294,19 @@ export class SqliteStore implements Store {
 
   waitForCapacity(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    return this.#buffer.hasCapacity ? Promise.resolve() : this.#wait(this.#capacityWaiters);
+    return this.#buffer.hasCapacity ? Promise.resolve() : this.#addWaiter(this.#capacityWaiters);
   }
 
   flush(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    if (this.#flushed === this.#appended) return Promise.resolve();
-    const flushed = this.#wait(this.#flushWaiters);
+    if (this.#flushedIndex === this.#appendedIndex) return Promise.resolve();
+    const flushed = this.#addWaiter(this.#flushWaiters);
     this.#startNextTransaction();
     return flushed;
   }
 
-  #wait(list: FlushWaiter[]): Promise<void> {
-    const waiting = { index: this.#appended, ...Promise.withResolvers<void>() };
+  #addWaiter(list: FlushWaiter[]): Promise<void> {
+    const waiting = { index: this.#appendedIndex, ...Promise.withResolvers<void>() };
     list.push(waiting);
     return waiting.promise;
   }
@@ -322,18 +325,18 @@ export class SqliteStore implements Store {
     if (filter.fulfillment !== undefined || (filter.search !== undefined && this.#buffer.hasOrderEvents)) {
       // Flush first: a buffered change can make an old order match this filter, and only the database's indexes can
       // find that order.
-      if (this.#full) throw unavailable("the disk is full");
+      if (this.#isDiskFull) throw unavailableFailure("the disk is full");
       await this.flush();
-      return this.#lists.orders(filter, deadlineMs);
+      return this.#listReads.orders(filter, deadlineMs);
     }
     const search = (): Promise<OrdersPage> =>
-      readOrders(this.#buffer, (rest) => this.#lists.orders(rest, deadlineMs), filter);
-    if (takesEveryOrder(filter) || this.#buffer.isQuicklySearched) return search();
-    const endTurn = await this.#searches.next();
+      readOrders(this.#buffer, (rest) => this.#listReads.orders(rest, deadlineMs), filter);
+    if (needsNoOrderContent(filter) || this.#buffer.isSmallEnoughToSearch) return search();
+    const endTurn = await this.#bufferSearchTurns.next();
     const beganMs = performance.now();
     if (beganMs >= deadlineMs) {
       endTurn();
-      throw unavailable("the list request timed out while it waited to be read");
+      throw unavailableFailure("the list request timed out while it waited to be read");
     }
     const page = search();
     // `search()` has already searched the write buffer synchronously, so the pause can start now. The rest of the page
@@ -344,20 +347,20 @@ export class SqliteStore implements Store {
 
   /** Reads a page of the change feed. The query sees only the database, so the write buffer is flushed first. */
   async changes(filter: ChangesFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<ChangesPage> {
-    if (this.#full) throw unavailable("the disk is full");
+    if (this.#isDiskFull) throw unavailableFailure("the disk is full");
     await this.flush();
-    return this.#lists.changes(filter, deadlineMs);
+    return this.#listReads.changes(filter, deadlineMs);
   }
 
   /** Reads a revenue report. The query sees only the database, so the write buffer is flushed first. */
   async revenue(bounds: PeriodBounds, deadlineMs = Number.POSITIVE_INFINITY): Promise<RevenueReport> {
-    if (this.#full) throw unavailable("the disk is full");
+    if (this.#isDiskFull) throw unavailableFailure("the disk is full");
     await this.flush();
-    return this.#reports.revenue(bounds, deadlineMs);
+    return this.#reportReads.revenue(bounds, deadlineMs);
   }
 
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]> {
-    const read = (older: readonly OrderNumber[]) => this.#applyingReader().call("ordersNumbered", older);
+    const read = (older: readonly OrderNumber[]) => this.#ensureApplyReader().call("ordersNumbered", older);
     return readOrdersByNumber(this.#buffer, read, numbers);
   }
 
@@ -366,14 +369,14 @@ export class SqliteStore implements Store {
    */
   async journalRows(positions: readonly Position[]): Promise<readonly (JournalRow | undefined)[]> {
     await this.flush();
-    return this.#applyingReader().call("journalRows", positions);
+    return this.#ensureApplyReader().call("journalRows", positions);
   }
 
   async answers(keys: readonly Hash128[]): Promise<readonly (StoredReply | undefined)[]> {
     /** The indexes in `keys` of the idempotency keys that must be looked up in the database. */
     const missing: number[] = [];
     const answers = keys.map((key, place) => {
-      if (!this.#copying && !this.#keys.mayHave(key)) return undefined;
+      if (!this.#copying && !this.#storedKeys.mayHave(key)) return undefined;
       const answer = this.#buffer.answer(key);
       if (answer === undefined) missing.push(place);
       return answer;
@@ -381,7 +384,7 @@ export class SqliteStore implements Store {
     if (missing.length === 0) return answers;
     const bytes = new Uint8Array(missing.length * 16);
     for (const [at, place] of missing.entries()) putHash(bytes, at * 16, present(keys[place], "a key"));
-    const found = await this.#applyingReader().call("answers", bytes);
+    const found = await this.#ensureApplyReader().call("answers", bytes);
     for (const [at, answer] of found) answers[present(missing[at], "the place of a key")] = answer;
     return answers;
   }
@@ -391,14 +394,14 @@ export class SqliteStore implements Store {
    * orders of a sale would have to wait for a reader thread to start.
    */
   loadKeys(): void {
-    if (!this.#copying) this.#keys.load();
+    if (!this.#copying) this.#storedKeys.load();
   }
 
-  #knownKeys(): KnownKeys {
-    return new KnownKeys((after) => this.#reader.call("keysAfter", after));
+  #createKeyTracker(): KnownIdempotencyKeys {
+    return new KnownIdempotencyKeys((after) => this.#reader.call("keysAfter", after));
   }
 
-  #listReader(): ListReader {
+  #createListReader(): ListReader {
     return new ListReader(this.#reader, (onFailure) =>
       this.#startReader((failure) => {
         onFailure();
@@ -407,7 +410,7 @@ export class SqliteStore implements Store {
     );
   }
 
-  #applyingReader(): ReadThread {
+  #ensureApplyReader(): ReadThread {
     this.#applyReader ??= this.#startReader((failure) => this.fail(failure));
     return this.#applyReader;
   }
@@ -417,7 +420,7 @@ export class SqliteStore implements Store {
     inBackground = false,
     size?: StateSize,
   ): ReadThread {
-    return startReader({ file: storeFile(this.#options.dir), inBackground }, { failed }, size);
+    return startReaderThread({ file: storeFile(this.#options.dir), inBackground }, { failed }, size);
   }
 
   /**
@@ -425,7 +428,7 @@ export class SqliteStore implements Store {
    * with `OperatingFailure("unavailable")` at that limit, or while the disk is full.
    */
   async openSnapshot(): Promise<Snapshot> {
-    if (this.#full) throw unavailable("the disk is full");
+    if (this.#isDiskFull) throw unavailableFailure("the disk is full");
     return this.#snapshots.open(() => this.flush());
   }
 
@@ -461,11 +464,11 @@ export class SqliteStore implements Store {
           }),
         );
         const otherRows = schema.featureTables.reduce((sum, table) => sum + rowsIn(whole, table).length, 0);
-        this.#size = { items: items.length, otherRows };
-        this.#keys = this.#knownKeys();
+        this.#stateSize = { items: items.length, otherRows };
+        this.#storedKeys = this.#createKeyTracker();
         this.#copying = false;
-        this.#appended = index;
-        this.#flushed = index;
+        this.#appendedIndex = index;
+        this.#flushedIndex = index;
       },
     };
   }
@@ -476,7 +479,7 @@ export class SqliteStore implements Store {
    */
   async digest(): Promise<Digest> {
     if (this.#failure !== undefined) throw this.#failure;
-    const thread = this.#startReader((failure) => this.#failIfDamaged(failure), true, this.#size);
+    const thread = this.#startReader((failure) => this.#failIfDamaged(failure), true, this.#stateSize);
     try {
       return await thread.call("digest");
     } finally {
@@ -491,13 +494,13 @@ export class SqliteStore implements Store {
   async close(): Promise<void> {
     this.#closing = true;
     try {
-      if (this.#full) this.#giveUp();
+      if (this.#isDiskFull) this.#abandonUnwrittenRows();
       else if (this.#failure === undefined) await this.#flushUnlessFull();
     } finally {
-      this.#failure ??= unavailable("the store is closed");
+      this.#failure ??= unavailableFailure("the store is closed");
       // Close the readers first, so that the writer's connection is the last. It then merges the write-ahead log
       // into the database file.
-      const others = [this.#applyReader, this.#lists, this.#reports, this.#snapshots].map((reader) =>
+      const others = [this.#applyReader, this.#listReads, this.#reportReads, this.#snapshots].map((reader) =>
         reader?.close(),
       );
       await Promise.all([this.#reader.close(), ...others]);
@@ -510,12 +513,12 @@ export class SqliteStore implements Store {
     try {
       await this.flush();
     } catch (error) {
-      if (!this.#full) throw error;
+      if (!this.#isDiskFull) throw error;
     }
   }
 
-  #giveUp(): void {
-    this.#stopWaiting(unavailable("the store is closed, and the disk is full"));
+  #abandonUnwrittenRows(): void {
+    this.#rejectWaiters(unavailableFailure("the store is closed, and the disk is full"));
   }
 }
 

@@ -7,39 +7,43 @@ import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import Database from "better-sqlite3";
 import { latestRules } from "../../app/schema.ts";
-import { byDepth, isQuick, longTest } from "../../lib/depth.test-support.ts";
+import { byDepth, isQuickRun, longTest } from "../../lib/depth.test-support.ts";
 import { OperatingFailure as Failure } from "../../lib/failure.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { logIndex, term, ticks } from "../../lib/units.ts";
-import { findOrders } from "../store/all-pages.test-support.ts";
-import { describeStore, type StoreSubject, sortedState } from "../store/conformance.test-support.ts";
-import { copyAll, describeCopying } from "../store/copying.test-support.ts";
+import { findAllOrders } from "../store/all-pages.test-support.ts";
+import {
+  describeStoreConformance,
+  type StoreUnderTest,
+  sortedState,
+} from "../store/conformance.test-support.ts";
+import { copyWholeSnapshot, describeCopying } from "../store/copying.test-support.ts";
 import { describeErasing } from "../store/erasing.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import {
-  appendRange,
+  appendEntryRange,
   sampleDefinition,
   sampleEntries,
   sampleRows,
 } from "../store/sample-entries.test-support.ts";
 import { lockDirectory } from "./file/directory-lock.ts";
 import { prepareQueries } from "./queries.ts";
-import { fill, refused, Scratch } from "./scratch.test-support.ts";
+import { createFilledDatabase, failsWithWrongData, Scratch } from "./scratch.test-support.ts";
 
-const conforming = new Scratch();
-const subject: StoreSubject = {
+const conformanceScratch = new Scratch();
+const sqliteStoreSubject: StoreUnderTest = {
   open: () => {
-    conforming.begin();
-    return conforming.open({ create: true });
+    conformanceScratch.begin();
+    return conformanceScratch.open({ create: true });
   },
-  reopen: () => conforming.open(),
-  close: () => conforming.end(),
+  reopen: () => conformanceScratch.open(),
+  close: () => conformanceScratch.end(),
 };
-describeStore("SQLite", subject);
+describeStoreConformance("SQLite", sqliteStoreSubject);
 // Quick test runs skip the conformance suites for copying and erasing, which start several threads. erase.test.ts and a
 // test below still cover both.
-if (!isQuick) describeCopying("SQLite", subject);
-if (!isQuick) describeErasing("SQLite", subject);
+if (!isQuickRun) describeCopying("SQLite", sqliteStoreSubject);
+if (!isQuickRun) describeErasing("SQLite", sqliteStoreSubject);
 
 describe("the SQLite store's file", () => {
   const scratch = new Scratch();
@@ -49,12 +53,15 @@ describe("the SQLite store's file", () => {
   longTest(
     "opening a database fails if it belongs to another replica or cluster, or has a state although the cluster is being created",
     async () => {
-      await fill(scratch, 5);
+      await createFilledDatabase(scratch, 5);
       const other = scratch.open({ identity: { cluster: "sample", replica: 2 } });
-      await assert.rejects(other, refused(/belongs to replica 1 of cluster sample, not to replica 2/));
+      await assert.rejects(
+        other,
+        failsWithWrongData(/belongs to replica 1 of cluster sample, not to replica 2/),
+      );
       const foreign = scratch.open({ identity: { cluster: "else", replica: 1 } });
-      await assert.rejects(foreign, refused(/not to replica 1 of cluster else/));
-      await assert.rejects(scratch.open({ create: true }), refused(/already contains a market/));
+      await assert.rejects(foreign, failsWithWrongData(/not to replica 1 of cluster else/));
+      await assert.rejects(scratch.open({ create: true }), failsWithWrongData(/already contains a market/));
       assert.equal((await scratch.open()).flushed, 5);
     },
   );
@@ -62,13 +69,13 @@ describe("the SQLite store's file", () => {
   longTest(
     "opening a database with an unknown format version fails, and names the supported formats",
     async () => {
-      await fill(scratch, 5);
+      await createFilledDatabase(scratch, 5);
       const database = new Database(scratch.file);
       database.pragma("user_version = 99");
       database.close();
       await assert.rejects(
         scratch.open(),
-        refused(/has format 99, but this program reads and writes formats 3 to 5/),
+        failsWithWrongData(/has format 99, but this program reads and writes formats 3 to 5/),
       );
     },
   );
@@ -109,19 +116,19 @@ describe("the SQLite store's file", () => {
   longTest(
     "opening a database fails if its market uses a rules version that this program does not know",
     async () => {
-      await fill(scratch, 5);
+      await createFilledDatabase(scratch, 5);
       const database = new Database(scratch.file);
       const later = latestRules + 1;
       database.exec(`INSERT OR REPLACE INTO rules VALUES (1, ${later}, 0)`);
       database.pragma("user_version = 4");
       database.close();
       const words = `uses rules version ${later}, but this program knows only versions 1 to ${latestRules}`;
-      await assert.rejects(scratch.open(), refused(new RegExp(words)));
+      await assert.rejects(scratch.open(), failsWithWrongData(new RegExp(words)));
     },
   );
 
   longTest("opening an old database adds the tables that later rules versions introduced", async () => {
-    await fill(scratch, 5);
+    await createFilledDatabase(scratch, 5);
     const database = new Database(scratch.file);
     database.exec("DROP TABLE rules; DROP TABLE skus; DROP TABLE batches");
     database.pragma("user_version = 3");
@@ -134,12 +141,12 @@ describe("the SQLite store's file", () => {
     const database = new Database(scratch.file);
     database.exec("CREATE TABLE notes (text)");
     database.close();
-    await assert.rejects(scratch.open(), refused(/not a replica's/));
+    await assert.rejects(scratch.open(), failsWithWrongData(/not a replica's/));
   });
 
   longTest("a data directory can be opened by only one store at a time", async () => {
     const first = await scratch.open();
-    await assert.rejects(scratch.open(), refused(/in use by another process/));
+    await assert.rejects(scratch.open(), failsWithWrongData(/in use by another process/));
     await first.close();
     await scratch.open();
   });
@@ -162,7 +169,7 @@ describe("the SQLite store's file", () => {
           .prepare("SELECT number FROM order_items WHERE item = 3 ORDER BY number DESC")
           .pluck()
           .all();
-        const expected = await findOrders(model, { item: 3, limit: 100_000 });
+        const expected = await findAllOrders(model, { item: 3, limit: 100_000 });
         assert.deepEqual(
           numbers,
           expected.map(({ order }) => order.number),
@@ -184,7 +191,7 @@ describe("the SQLite store's file", () => {
     async () => {
       const store = await scratch.open();
       const model = openMemoryStore();
-      appendRange(sampleRows(), 0, 1_000, [store, model]);
+      appendEntryRange(sampleRows(), 0, 1_000, [store, model]);
       let turns = 0;
       const counting = setInterval(() => turns++, 0);
       const filter = { customer: "customer 1", limit: 1 };
@@ -196,16 +203,16 @@ describe("the SQLite store's file", () => {
       clearInterval(counting);
       assert.equal(new Set(answered).size, 3, `${answered}`);
       const all = { ...filter, limit: 100_000 };
-      const found = await findOrders(store, all);
+      const found = await findAllOrders(store, all);
       assert.ok(found.length > 100);
-      assert.deepEqual(found, await findOrders(model, all));
+      assert.deepEqual(found, await findAllOrders(model, all));
     },
   );
 
   longTest(
     "an SQLite error during an order list or a revenue report rejects that request, but does not stop the replica",
     async () => {
-      await fill(scratch, 5);
+      await createFilledDatabase(scratch, 5);
       const store = await scratch.open();
       const database = new Database(scratch.file);
       database.exec("ALTER TABLE state RENAME TO elsewhere");
@@ -221,7 +228,7 @@ describe("the SQLite store's file", () => {
   longTest(
     "the store's digest reports a problem if an order, item, cancellation or stored reply was altered or deleted",
     async () => {
-      await fill(scratch, 100);
+      await createFilledDatabase(scratch, 100);
       const alterations = [
         ["UPDATE orders SET customer = 'someone else' WHERE number = 7", /the hash of the rows is/],
         ["UPDATE orders SET total_minor = total_minor + 1 WHERE number = 7", /order 7 has a total of/],
@@ -294,7 +301,7 @@ describe("a copy into the SQLite store", () => {
 
   it("after a crash during a state copy, the store has every completed range of rows, no partial one, and can resume the copy", async () => {
     const source = openMemoryStore();
-    appendRange(sampleRows(), 0, 400, [source]);
+    appendEntryRange(sampleRows(), 0, 400, [source]);
     const snapshot = await source.openSnapshot();
     const copy = await (await scratch.open()).beginCopy();
     for (let range = 0; range < 5; range++) {
@@ -313,7 +320,7 @@ describe("a copy into the SQLite store", () => {
       [resolved, copy.progress.orders].includes(resumed.progress.orders),
       `${resumed.progress.orders}`,
     );
-    await copyAll(snapshot, resumed, 1_000_000);
+    await copyWholeSnapshot(snapshot, resumed, 1_000_000);
     assert.deepEqual(await store.digest(), await source.digest());
   });
 });

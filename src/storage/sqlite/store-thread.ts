@@ -10,8 +10,8 @@ import { moduleUrl } from "../../lib/module-url.ts";
 import { startThread } from "../../lib/threads/start-thread.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { StoreDamage } from "./file/damage.ts";
-import type { Call, StateSize, ThreadReport } from "./file/thread-messages.ts";
-import type { Queries } from "./queries.ts";
+import type { StateSize, ThreadCall, ThreadReport } from "./file/thread-messages.ts";
+import type { ReaderQueries } from "./queries.ts";
 import type { ReaderOptions } from "./reader-worker.ts";
 import type { WriterCalls, WriterOptions } from "./writer-worker.ts";
 
@@ -19,7 +19,7 @@ import type { WriterCalls, WriterOptions } from "./writer-worker.ts";
  * The maximum number of pending calls to one worker thread. Further calls are refused at once, and certainly have no
  * effect.
  */
-const callsMax = 10_000;
+const pendingCallsMax = 10_000;
 
 /**
  * The heap limits of the store's worker threads. They keep the process's memory flat: the threads produce much
@@ -37,7 +37,7 @@ const otherRowsMax = 2_000_000;
  * The extra heap, in MiB, for a thread that reads a whole state. It allows 3 KiB per item, enough for the longest
  * texts, and 1 KiB per other row.
  */
-function heapMbFor({ items, otherRows }: StateSize): number {
+function extraHeapMb({ items, otherRows }: StateSize): number {
   return Math.ceil((3 * Math.min(items, requestLimits.itemsMax) + Math.min(otherRows, otherRowsMax)) / 1024);
 }
 
@@ -50,9 +50,9 @@ export interface ThreadEvents {
   readonly full?: (full: boolean) => void;
 }
 
-type Functions<Calls> = Readonly<Record<keyof Calls, (...args: never[]) => unknown>>;
+type CallableFunctions<Calls> = Readonly<Record<keyof Calls, (...args: never[]) => unknown>>;
 
-export class StoreThread<Calls extends Functions<Calls>> {
+export class StoreThread<Calls extends CallableFunctions<Calls>> {
   readonly #worker: Worker;
   readonly #events: ThreadEvents;
   readonly #pending = new Map<number, PromiseWithResolvers<never>>();
@@ -62,7 +62,7 @@ export class StoreThread<Calls extends Functions<Calls>> {
 
   /** `size` is given if the thread will hold a whole state in memory, and raises its heap limit accordingly. */
   constructor(module: URL, options: unknown, events: ThreadEvents, size?: StateSize) {
-    const maxOldGenerationSizeMb = threadLimits.maxOldGenerationSizeMb + (size ? heapMbFor(size) : 0);
+    const maxOldGenerationSizeMb = threadLimits.maxOldGenerationSizeMb + (size ? extraHeapMb(size) : 0);
     this.#events = events;
     this.#worker = startThread(module, options, { ...threadLimits, maxOldGenerationSizeMb });
     this.#worker.on("message", (report: ThreadReport) => this.#receive(report));
@@ -84,11 +84,11 @@ export class StoreThread<Calls extends Functions<Calls>> {
     ...args: Parameters<Calls[Name]>
   ): Promise<ReturnType<Calls[Name]>> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    if (this.#pending.size >= callsMax)
+    if (this.#pending.size >= pendingCallsMax)
       return Promise.reject(
         new OperatingFailure("unavailable", "too many requests are waiting for the store"),
       );
-    const call: Call = { id: this.#nextId++, name, args };
+    const call: ThreadCall = { id: this.#nextId++, name, args };
     const result = Promise.withResolvers<never>();
     this.#pending.set(call.id, result);
     this.#worker.postMessage(call);
@@ -141,15 +141,19 @@ export class StoreThread<Calls extends Functions<Calls>> {
   }
 }
 
-export type ReadThread = StoreThread<Queries>;
+export type ReadThread = StoreThread<ReaderQueries>;
 
 /** Starts a reader thread. Pass `size` if the thread will read a whole state. */
-export function startReader(options: ReaderOptions, events: ThreadEvents, size?: StateSize): ReadThread {
+export function startReaderThread(
+  options: ReaderOptions,
+  events: ThreadEvents,
+  size?: StateSize,
+): ReadThread {
   return new StoreThread(moduleUrl("./reader-worker.ts", import.meta.url), options, events, size);
 }
 
 export type WriteThread = StoreThread<WriterCalls>;
 
-export function startWriter(options: WriterOptions, events: ThreadEvents): WriteThread {
+export function startWriterThread(options: WriterOptions, events: ThreadEvents): WriteThread {
   return new StoreThread(moduleUrl("./writer-worker.ts", import.meta.url), options, events);
 }

@@ -7,11 +7,11 @@ import type { ItemRow } from "../../market/tables/rows.ts";
 import { sampleRows } from "../store/sample-entries.test-support.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
-const entries = 50;
+const entryCount = 50;
 const itemsPerEntry = 1_000;
 
 /** The rows of a log entry that only writes 1,000 items, with ids starting at `firstId`. */
-function entry(firstId: number): RowChanges {
+function entryWithItems(firstId: number): RowChanges {
   const rows = sampleRows().next().value;
   const item = changedItems(rows)[0] as ItemRow;
   const items = Array.from({ length: itemsPerEntry }, (_, i) => ({ ...item, id: itemId(firstId + i) }));
@@ -23,19 +23,20 @@ function entry(firstId: number): RowChanges {
  * Buffers 50 log entries, and returns how many items the first transaction would write. `firstIdOf` chooses each
  * entry's first item id.
  */
-function itemsWritten(firstIdOf: (index: number) => number): number {
+function countItemsInFirstTransaction(firstIdOf: (index: number) => number): number {
   const tail = new WriteBuffer();
-  for (let index = 1; index <= entries; index++) tail.add(logIndex(index), term(1), entry(firstIdOf(index)));
+  for (let index = 1; index <= entryCount; index++)
+    tail.add(logIndex(index), term(1), entryWithItems(firstIdOf(index)));
   return changedItems(tail.sealOldest()).length;
 }
 
 test("the write buffer splits many distinct items over several transactions, but merges repeated changes of the same items into one", () => {
   assert.equal(
-    itemsWritten((index) => 1 + (index - 1) * itemsPerEntry),
+    countItemsInFirstTransaction((index) => 1 + (index - 1) * itemsPerEntry),
     40_000,
   );
   assert.equal(
-    itemsWritten(() => 1),
+    countItemsInFirstTransaction(() => 1),
     itemsPerEntry,
   );
 });

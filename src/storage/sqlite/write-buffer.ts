@@ -12,15 +12,19 @@ import type { StoredReply } from "../../market/state/reply.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import type { OrderChanges, OrderRow } from "../../market/tables/rows.ts";
 import { orderRow } from "../../market/tables/rows.ts";
-import { matchesFilter, takesEveryOrder } from "../store/order-matches.ts";
-import { type FindChanges, OrdersPageBuilder, withBufferedChangesOf } from "../store/orders-page.ts";
+import { matchesFilter, needsNoOrderContent } from "../store/order-matches.ts";
+import {
+  applyBufferedChangesToOrder,
+  type FindBufferedChanges,
+  OrdersPageBuilder,
+} from "../store/orders-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import { EntryGroup, type SealedGroup } from "./tables/entry-group.ts";
 
 /**
  * The write buffer's limits, in units of `EntryGroup.weight` (roughly, rows). An order with one line weighs about two.
  */
-const limits = {
+const weightLimits = {
   /**
    * A group of log entries takes no more entries at this weight, so that its transaction takes about a tenth of a
    * second at most.
@@ -45,14 +49,14 @@ export class WriteBuffer {
   #weight = 0;
 
   get hasCapacity(): boolean {
-    return this.#weight < limits.tail;
+    return this.#weight < weightLimits.tail;
   }
 
   /**
    * Whether the buffer is small enough that a filtered search of its orders does not noticeably block the event loop.
    */
-  get isQuicklySearched(): boolean {
-    return this.#weight <= limits.filtered;
+  get isSmallEnoughToSearch(): boolean {
+    return this.#weight <= weightLimits.filtered;
   }
 
   get hasOrderEvents(): boolean {
@@ -60,21 +64,21 @@ export class WriteBuffer {
   }
 
   get empty(): boolean {
-    return this.#oldest().state === undefined;
+    return this.#oldestGroup().state === undefined;
   }
 
   /** Whether the oldest group has reached the size of a transaction. */
   get isGroupFull(): boolean {
-    return this.#groups.length > 1 || this.#oldest().weight >= limits.group;
+    return this.#groups.length > 1 || this.#oldestGroup().weight >= weightLimits.group;
   }
 
-  #oldest(): EntryGroup {
+  #oldestGroup(): EntryGroup {
     return present(this.#groups[0], "the oldest group");
   }
 
   add(index: LogIndex, term: Term, rows: RowChanges): void {
     let group = present(this.#groups.at(-1), "the group that collects entries");
-    if (group.weight >= limits.group) {
+    if (group.weight >= weightLimits.group) {
       group = new EntryGroup();
       this.#groups.push(group);
     }
@@ -88,7 +92,7 @@ export class WriteBuffer {
    * `removeWritten` is called. Later entries go to other groups.
    */
   sealOldest(): SealedGroup {
-    const group = this.#oldest();
+    const group = this.#oldestGroup();
     if (this.#groups.length === 1) this.#groups.push(new EntryGroup());
     return group.seal();
   }
@@ -112,15 +116,15 @@ export class WriteBuffer {
    * Returns a function that looks up an order's buffered cancellation, returns, events and erasure. That function keeps
    * working after those changes have been written and have left the buffer.
    */
-  changes(): FindChanges {
+  changesFinder(): FindBufferedChanges {
     const groups = this.#groups.filter(
-      ({ cancellations, returns, events, erased }) =>
+      ({ cancellations, returns, events, erasedOrders: erased }) =>
         cancellations.size + returns.size + events.size + erased.size > 0,
     );
     const erasedChanges = new Set(this.#groups.flatMap((group) => group.erasedChanges));
     return (number) => {
       const found = groups.filter(
-        ({ cancellations, returns, events, erased }) =>
+        ({ cancellations, returns, events, erasedOrders: erased }) =>
           cancellations.has(number) || returns.has(number) || events.has(number) || erased.has(number),
       );
       if (found.length + erasedChanges.size === 0) return undefined;
@@ -130,7 +134,7 @@ export class WriteBuffer {
         cancellation: found.find(({ cancellations }) => cancellations.has(number))?.cancellations.get(number),
         ...(returned.length > 0 && { returns: returned }),
         ...(events.length > 0 && { events }),
-        isErased: found.some(({ erased }) => erased.has(number)),
+        isErased: found.some(({ erasedOrders: erased }) => erased.has(number)),
         erasedChanges,
       };
     };
@@ -143,15 +147,15 @@ export class WriteBuffer {
    */
   orders(filter: OrderFilter): { page: OrdersPage; remaining: OrderFilter | undefined } {
     const { after = -1, before = Number.MAX_SAFE_INTEGER } = filter;
-    const isAnything = takesEveryOrder(filter);
+    const isAnything = needsNoOrderContent(filter);
     const page = new OrdersPageBuilder(filter);
-    const changesOf = this.changes();
+    const changesOf = this.changesFinder();
     let bytes = 0;
     let below = before;
     for (const group of this.#groups.toReversed()) {
       const [firstOrder] = group.orderNumbers;
       if (firstOrder === undefined || firstOrder >= below) continue;
-      for (let place = group.ordersBelow(below) - 1; place >= 0; place--) {
+      for (let place = group.countOrdersBelow(below) - 1; place >= 0; place--) {
         const number = group.orderNumbers[place] as OrderNumber;
         if (number <= after) return { page: page.complete(), remaining: undefined };
         if (page.isFull || bytes > searchedBytesPerPage)
@@ -160,11 +164,11 @@ export class WriteBuffer {
         bytes += encoded.length;
         const changes = changesOf(number);
         if (isAnything && changes === undefined) {
-          page.addWritten(number, encoded, noBufferedChanges);
+          page.addEncoded(number, encoded, noBufferedChanges);
           continue;
         }
         const written = { order: orderRow.read(new ByteReader(encoded)), cancellation: undefined };
-        const state = withBufferedChangesOf(written, changes);
+        const state = applyBufferedChangesToOrder(written, changes);
         if (matchesFilter(state.order, filter)) page.add(state.order, state);
       }
       below = firstOrder;
@@ -174,12 +178,12 @@ export class WriteBuffer {
       ...filter,
       before: below as OrderNumber,
       limit: filter.limit - page.count,
-      ...(filter.status === "cancelled" && { alsoCancelled: this.#cancelled() }),
+      ...(filter.status === "cancelled" && { alsoCancelled: this.#cancelledOrderNumbers() }),
     };
     return { page: page.complete(), remaining };
   }
 
-  #cancelled(): ReadonlySet<OrderNumber> {
+  #cancelledOrderNumbers(): ReadonlySet<OrderNumber> {
     return new Set(this.#groups.flatMap(({ cancellations }) => [...cancellations.keys()]));
   }
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import Database from "better-sqlite3";
-import { allTables } from "./tables/sql-schema.ts";
+import { allTablesSql } from "./tables/sql-schema.ts";
 import { buildAnswersIndex } from "./write-copy.ts";
 
 test("the index of idempotency keys is built in memory if SQLite cannot create temporary files", () => {
   const database = new Database(":memory:");
-  database.exec(allTables);
+  database.exec(allTablesSql);
   database.exec("DROP INDEX answers_by_key");
   const inFiles = 1;
   const exec = database.exec.bind(database);

@@ -27,22 +27,22 @@ import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
 import { trimRuns } from "./indexes/order-runs.ts";
 import { readTable, tableWriter } from "./tables/described-tables.ts";
 import { isNewestFormat } from "./tables/newest-format.ts";
-import { answersByKey } from "./tables/sql-schema.ts";
+import { answersByKeySql } from "./tables/sql-schema.ts";
 import {
   countersFromColumns,
-  erasuresAfter,
-  lastPosition,
-  nextOrder,
   readCopyMark,
+  readErasuresAfter,
+  readLastPosition,
+  readNextOrderNumber,
+  readRowsFrom,
+  readSessionAnswers,
   readState,
-  rowsFrom,
   type StateBounds,
-  sessionAnswers,
 } from "./tables/tables.ts";
 import { appendOnlyWriters, sessionAnswersWriter, stateWriter } from "./write-group.ts";
 
 /** A copied state to install in the database, and the log entry that it belongs to. */
-export interface InstalledState {
+export interface StateToInstall {
   readonly index: LogIndex;
   readonly term: Term;
   /**
@@ -66,7 +66,7 @@ export interface CopyWriter {
   /** Begin a copy, or continue the one that was interrupted. */
   begin(): void;
   add(table: AppendOnlyTable, range: Uint8Array): void;
-  install(installed: InstalledState): void;
+  install(installed: StateToInstall): void;
   progress(): CopyProgress;
 }
 
@@ -77,13 +77,13 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
     database.transaction(step).immediate;
   const installState = inTransaction(stateInstaller(database, orderIndex));
   const discardCopied = inTransaction(() => {
-    removeBeyond(database, ownBounds(database));
+    removeRowsBeyond(database, readOwnStateBounds(database));
     dropAnswersIndex(database);
   });
   return {
     begin: inTransaction(() => {
       if (readCopyMark(database) !== undefined) return;
-      writeMark(database, ownRowsHashSum(database));
+      writeCopyMark(database, ownRowsHashSum(database));
       // Upgrade the file format before copying, so that the legacy order indexes contain only the store's own orders.
       // Unlike copied orders, those never have to be removed.
       const state = readState(database);
@@ -94,12 +94,12 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
       const { hash } = rowFormats[table];
       const sum = copyMarkHashSum(database);
       const writer = tables[table];
-      readRange(table, range, progress(database)[table], (row) => {
+      readRange(table, range, readCopyProgress(database)[table], (row) => {
         writer.add(row);
         sum.add(hash(row));
       });
       writer.end();
-      writeMark(database, sum.value());
+      writeCopyMark(database, sum.value());
     }),
     install(installed) {
       buildAnswersIndex(database);
@@ -112,7 +112,7 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
         throw error;
       }
     },
-    progress: () => progress(database),
+    progress: () => readCopyProgress(database),
   };
 }
 
@@ -121,7 +121,7 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
  * end. Keys are random, so each insert would write to a random page of the index, and get slower as it grows.
  */
 function dropAnswersIndex(database: Database.Database): void {
-  if (isNewestFormat(database) && lastPosition(database, "answers") === 0)
+  if (isNewestFormat(database) && readLastPosition(database, "answers") === 0)
     database.exec("DROP INDEX IF EXISTS answers_by_key");
 }
 
@@ -132,26 +132,26 @@ function dropAnswersIndex(database: Database.Database): void {
 export function buildAnswersIndex(database: Database.Database): void {
   database.pragma("temp_store = FILE");
   try {
-    database.exec(answersByKey);
+    database.exec(answersByKeySql);
   } catch (error) {
     if (!(error instanceof Database.SqliteError) || error.code !== "SQLITE_IOERR_GETTEMPPATH") throw error;
     // Sort in memory instead: there is no writable directory for temporary files, for example in a container that may
     // write only its data.
     database.pragma("temp_store = MEMORY");
-    database.exec(answersByKey);
+    database.exec(answersByKeySql);
   } finally {
     database.pragma("temp_store = MEMORY");
   }
 }
 
-function progress(database: Database.Database): CopyProgress {
+function readCopyProgress(database: Database.Database): CopyProgress {
   // The store has every row up to its own state's position, so the copy can continue there even if a table's last row
   // is older.
-  const { position } = ownBounds(database);
+  const { position } = readOwnStateBounds(database);
   const after = (table: Exclude<AppendOnlyTable, "orders">): number =>
-    Math.max(position, lastPosition(database, table));
+    Math.max(position, readLastPosition(database, table));
   return {
-    orders: nextOrder(database),
+    orders: readNextOrderNumber(database),
     cancellations: after("cancellations"),
     journal: after("journal"),
     answers: after("answers"),
@@ -159,7 +159,7 @@ function progress(database: Database.Database): CopyProgress {
 }
 
 /** The bounds of the state that the store had before the copy began. */
-function ownBounds(database: Database.Database): StateBounds {
+function readOwnStateBounds(database: Database.Database): StateBounds {
   const state = readState(database);
   return state === undefined ? { nextOrder: 0, position: 0 } : countersFromColumns(state);
 }
@@ -174,11 +174,11 @@ function ownRowsHashSum(database: Database.Database): Hash128 {
   const sum = new HashSum(countersFromColumns(state).hash);
   for (const table of schema.tables)
     for (const row of readTable(database, table)) sum.subtract(table.hash(row));
-  for (const answer of sessionAnswers(database)) sum.subtract(schema.answerHash(answer));
+  for (const answer of readSessionAnswers(database)) sum.subtract(schema.answerHash(answer));
   return sum.value();
 }
 
-function writeMark(database: Database.Database, sum: Hash128): void {
+function writeCopyMark(database: Database.Database, sum: Hash128): void {
   database.prepare("INSERT OR REPLACE INTO copying VALUES (1, ?)").run(formatHash(sum));
 }
 
@@ -188,7 +188,7 @@ const copyMarkHashSum = (database: Database.Database): HashSum =>
 function stateInstaller(
   database: Database.Database,
   orderIndex: OrderIndexWriter,
-): (installed: InstalledState) => void {
+): (installed: StateToInstall) => void {
   const writeState = stateWriter(database, orderIndex);
   const described = schema.tables.map((table) => [table, tableWriter(database, table)] as const);
   const sessionAnswers = sessionAnswersWriter(database);
@@ -200,26 +200,26 @@ function stateInstaller(
    */
   const eraseNewly = (): void => {
     const sum = copyMarkHashSum(database);
-    erase([...erasuresAfter(database, ownBounds(database).position)], (before, after) => {
+    erase([...readErasuresAfter(database, readOwnStateBounds(database).position)], (before, after) => {
       sum.subtract(before);
       sum.add(after);
     });
-    writeMark(database, sum.value());
+    writeCopyMark(database, sum.value());
   };
   return (installed) => {
     const { index, term, state } = installed;
     const { counters, definition } = state;
     refuseOlderState(database, installed);
-    removeBeyond(database, counters);
+    removeRowsBeyond(database, counters);
     eraseNewly();
-    const orders = nextOrder(database);
+    const orders = readNextOrderNumber(database);
     if (orders !== counters.nextOrder) {
       throw new DecodeError(`the copy has ${orders} orders, but the state has ${counters.nextOrder}`);
     }
     verifyHash(copyMarkHashSum(database), installed);
     for (const [table, writer] of described) {
       writer.clear();
-      writer.put(installedRows(installed, table));
+      writer.put(decodeTableRows(installed, table));
     }
     database.exec("DELETE FROM session_answers; DELETE FROM copying");
     for (const answer of state.sessionAnswers) sessionAnswers.add(answer);
@@ -231,7 +231,7 @@ function stateInstaller(
 /**
  * Throws if the copied state is older than the store's own, because a store must never go back behind a durable state.
  */
-function refuseOlderState(database: Database.Database, { index, state: { counters } }: InstalledState): void {
+function refuseOlderState(database: Database.Database, { index, state: { counters } }: StateToInstall): void {
   const own = readState(database);
   if (own === undefined) return;
   if (index < own.log_index || counters.nextOrder < own.next_order || counters.position < own.position) {
@@ -242,14 +242,14 @@ function refuseOlderState(database: Database.Database, { index, state: { counter
 }
 
 /** Yields the rows of one table of a copied state, decoding them one at a time. */
-function* installedRows({ tables }: InstalledState, { name, row }: Table): Iterable<unknown> {
+function* decodeTableRows({ tables }: StateToInstall, { name, row }: Table): Iterable<unknown> {
   for (const range of tables[name] ?? []) yield* decodeRange(range, row.read);
 }
 
-function verifyHash(sum: HashSum, installed: InstalledState): void {
+function verifyHash(sum: HashSum, installed: StateToInstall): void {
   const { counters } = installed.state;
   for (const table of schema.tables)
-    for (const row of installedRows(installed, table)) sum.add(table.hash(row));
+    for (const row of decodeTableRows(installed, table)) sum.add(table.hash(row));
   for (const answer of installed.state.sessionAnswers) sum.add(schema.answerHash(answer));
   const computed = sum.value();
   if (equalHash(computed, counters.hash)) return;
@@ -261,12 +261,12 @@ function verifyHash(sum: HashSum, installed: InstalledState): void {
 const tablesKeyedByPosition = ["cancellations", "journal", "answers"] as const;
 
 /** Deletes the copied rows that lie beyond these bounds from the append-only tables and their indexes. */
-function removeBeyond(database: Database.Database, { nextOrder: orders, position }: StateBounds): void {
-  const through = Math.max(...tablesKeyedByPosition.map((table) => lastPosition(database, table)));
-  if (nextOrder(database) <= orders && through <= position) return;
+function removeRowsBeyond(database: Database.Database, { nextOrder: orders, position }: StateBounds): void {
+  const through = Math.max(...tablesKeyedByPosition.map((table) => readLastPosition(database, table)));
+  if (readNextOrderNumber(database) <= orders && through <= position) return;
   const sum = copyMarkHashSum(database);
   const subtract = <Table extends AppendOnlyTable>(table: Table, cursor: number): void => {
-    for (const row of rowsFrom(database, table, cursor)) sum.subtract(rowFormats[table].hash(row));
+    for (const row of readRowsFrom(database, table, cursor)) sum.subtract(rowFormats[table].hash(row));
   };
   subtract("orders", orders);
   for (const table of tablesKeyedByPosition) subtract(table, position);
@@ -287,5 +287,5 @@ function removeBeyond(database: Database.Database, { nextOrder: orders, position
   trimFulfillments(database, { nextOrder: orders, position });
   if (isNewestFormat(database)) trimRuns(database, orders);
   else itemOrdersTrimmer(database)(orders);
-  writeMark(database, sum.value());
+  writeCopyMark(database, sum.value());
 }

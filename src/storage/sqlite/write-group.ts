@@ -7,7 +7,7 @@ import { ByteReader, DecodeError } from "../../lib/bytes.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import { customerErased } from "../../market/changes/erased-rows.ts";
-import { eventsIn } from "../../market/changes/event-changes.ts";
+import { orderEventsIn } from "../../market/changes/event-changes.ts";
 import { returnsIn } from "../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import { orderRow } from "../../market/tables/rows.ts";
@@ -20,7 +20,7 @@ import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
 import { bulkInsert, type RowWriter } from "./tables/bulk-insert.ts";
 import { hashToBlob } from "./tables/columns.ts";
 import { tableWriter } from "./tables/described-tables.ts";
-import type { NewState, SealedGroup } from "./tables/entry-group.ts";
+import type { SealedGroup, StateAfterEntry } from "./tables/entry-group.ts";
 import { linesToJson } from "./tables/order-lines-json.ts";
 
 /**
@@ -151,7 +151,7 @@ export function appendOnlyWriters(
           if ((refundMinor ?? exchangedFor) !== null)
             addReturnDetails.run(position, refundMinor, exchangedFor);
         }
-        for (const event of eventsIn([row])) {
+        for (const event of orderEventsIn([row])) {
           addEvent.run(event.order, event.position);
           if (event.kind === "order-refunded") addRefund.run(event.position, event.at, event.refundMinor);
           else if (event.kind === "refund-reversed")
@@ -207,7 +207,7 @@ export function sessionAnswersWriter(database: Database.Database): RowWriter<Sto
 export function stateWriter(
   database: Database.Database,
   orderIndex: OrderIndexWriter,
-): (state: NewState) => void {
+): (state: StateAfterEntry) => void {
   const define = database.prepare("UPDATE market SET definition = ?");
   const upsert = database.prepare("INSERT OR REPLACE INTO state VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)");
   const setClock = database.prepare("INSERT OR REPLACE INTO clock VALUES (1, ?)");

@@ -19,14 +19,14 @@ import { erasuresIn } from "../../market/changes/erased-rows.ts";
 import type { CopyProgress } from "../store/port.ts";
 import type { AppendOnlyTable } from "../store/row-ranges.ts";
 import { type DatabaseOptions, openForWriting } from "./file/database.ts";
-import { failedReport, fileFailure, isDiskFull } from "./file/file-failure.ts";
-import type { Call, StateSize, ThreadReport } from "./file/thread-messages.ts";
+import { isDiskFull, threadFailureReport, toStoreFailure } from "./file/file-failure.ts";
+import type { StateSize, ThreadCall, ThreadReport } from "./file/thread-messages.ts";
 import { orderIndexWriter } from "./indexes/order-index-writer.ts";
 import { type RevenueWriter, revenueWriter } from "./revenue/revenue-writer.ts";
 import { type SearchWriter, searchWriter } from "./search/search-writer.ts";
 import type { SealedGroup } from "./tables/entry-group.ts";
 import { readCopyMark, readState } from "./tables/tables.ts";
-import { CopyMismatch, type CopyWriter, copyWriter, type InstalledState } from "./write-copy.ts";
+import { CopyMismatch, type CopyWriter, copyWriter, type StateToInstall } from "./write-copy.ts";
 import { groupWriter } from "./write-group.ts";
 
 export interface WriterOptions extends DatabaseOptions {
@@ -49,11 +49,11 @@ export interface CopyStep {
   readonly refused: string | undefined;
 }
 
-export type WriterCalls = typeof calls;
+export type WriterCalls = typeof writerCalls;
 
-const port = present(parentPort, "the thread that started the writer");
+const storePort = present(parentPort, "the thread that started the writer");
 const { data: options } = workerData as ThreadData<WriterOptions>;
-const report = (message: ThreadReport): void => port.postMessage(message);
+const sendReport = (message: ThreadReport): void => storePort.postMessage(message);
 
 /**
  * The pause between two catch-up steps of the revenue sums or the search index. It gives priority to writing new
@@ -61,24 +61,24 @@ const report = (message: ThreadReport): void => port.postMessage(message);
  */
 const catchUpPauseMs = 50;
 
-const waitingCalls: Call[] = [];
+const waitingCalls: ThreadCall[] = [];
 let database: Database.Database | undefined;
 let writeGroup: (group: SealedGroup) => void;
-let copy: CopyWriter;
+let stateCopyWriter: CopyWriter;
 let revenue: RevenueWriter;
 let search: SearchWriter;
 let catchUpTimer: NodeJS.Timeout | undefined;
-let isFull = false;
-let retry: NodeJS.Timeout | undefined;
+let isDiskKnownFull = false;
+let retryTimer: NodeJS.Timeout | undefined;
 
-const calls = {
+const writerCalls = {
   /**
    * Opens the database, and returns its last log index, the size of its state, and whether a state copy is unfinished.
    * This must be the first call.
    */
   open(): { readonly index: LogIndex; readonly size: StateSize; readonly copying: boolean } {
     database ??= openForWriting(options);
-    prepare(database);
+    createWriters(database);
     // Now that the database is open, this thread can have a low priority: no order waits for it, unless the write
     // buffer is full.
     lowerThreadPriority();
@@ -95,15 +95,16 @@ const calls = {
     // After an erasure, truncate the write-ahead log, because it still has old pages with the erased customer's texts.
     const [erasure] = erasuresIn(group.journal);
     if (erasure !== undefined && database !== undefined) checkpoint(database, "TRUNCATE");
-    planCatchUp();
+    scheduleCatchUp();
   },
-  beginCopy: () => copyStep(() => copy.begin()),
-  addRows: (table: AppendOnlyTable, range: Uint8Array) => copyStep(() => copy.add(table, range)),
-  install: (state: InstalledState) =>
-    copyStep(() => {
-      copy.install(state);
+  beginCopy: () => runCopyStep(() => stateCopyWriter.begin()),
+  addRows: (table: AppendOnlyTable, range: Uint8Array) =>
+    runCopyStep(() => stateCopyWriter.add(table, range)),
+  install: (state: StateToInstall) =>
+    runCopyStep(() => {
+      stateCopyWriter.install(state);
       const opened = present(database, "an open file");
-      prepare(opened);
+      createWriters(opened);
       // Truncate the write-ahead log, because installing the copy may have erased customers whose texts are still in
       // it.
       checkpoint(opened, "TRUNCATE");
@@ -112,12 +113,12 @@ const calls = {
 
 /** The calls that the store can make, plus `catchUp`, which this thread queues for itself. */
 const allCalls = {
-  ...calls,
+  ...writerCalls,
   catchUp(): void {
     present(database, "an open file")
       .transaction(revenue.isBehind ? revenue.step : search.step)
       .immediate();
-    planCatchUp();
+    scheduleCatchUp();
   },
 };
 
@@ -125,23 +126,23 @@ const allCalls = {
  * Schedules a catch-up step if the revenue sums or the search index are behind. The step is queued as a call that
  * nobody waits for, so that it is retried on a full disk like any other.
  */
-function planCatchUp(): void {
+function scheduleCatchUp(): void {
   if (!revenue.isBehind && !search.isBehind) return;
   catchUpTimer ??= setTimeout(() => {
     catchUpTimer = undefined;
     waitingCalls.push({ id: -1, name: "catchUp", args: [] });
-    if (retry === undefined) executeCalls();
+    if (retryTimer === undefined) executeCalls();
   }, catchUpPauseMs);
 }
 
-function copyStep(step: () => void): CopyStep {
+function runCopyStep(step: () => void): CopyStep {
   try {
     step();
-    return { progress: copy.progress(), refused: undefined };
+    return { progress: stateCopyWriter.progress(), refused: undefined };
   } catch (error) {
     if (!(error instanceof DecodeError || error instanceof CopyMismatch)) throw error;
-    prepare(present(database, "an open file"));
-    return { progress: copy.progress(), refused: error.message };
+    createWriters(present(database, "an open file"));
+    return { progress: stateCopyWriter.progress(), refused: error.message };
   }
 }
 
@@ -149,26 +150,26 @@ function copyStep(step: () => void): CopyStep {
  * Creates the objects that write tables and indexes. They must be recreated after a failed transaction or a state copy,
  * because they may hold rows in memory that the database no longer has.
  */
-function prepare(opened: Database.Database): void {
+function createWriters(opened: Database.Database): void {
   // The group writer and the copy writer must share one index writer, because it keeps the progress of merges in
   // memory.
   const orderIndex = orderIndexWriter(opened);
   revenue = revenueWriter(opened);
   search = searchWriter(opened);
   writeGroup = groupWriter(opened, orderIndex, revenue, search);
-  copy = copyWriter(opened, orderIndex);
+  stateCopyWriter = copyWriter(opened, orderIndex);
 }
 
-port.on("message", (message: Call | "close") => {
+storePort.on("message", (message: ThreadCall | "close") => {
   if (message !== "close") waitingCalls.push(message);
-  if (message === "close" || retry === undefined) executeCalls();
+  if (message === "close" || retryTimer === undefined) executeCalls();
   if (message === "close") close();
 });
 
 /** Execute the waiting calls until none is left or the disk is full. */
 function executeCalls(): void {
-  clearTimeout(retry);
-  retry = undefined;
+  clearTimeout(retryTimer);
+  retryTimer = undefined;
   for (let call = waitingCalls[0]; call !== undefined; call = waitingCalls[0]) {
     try {
       if (options.pagesMax !== undefined)
@@ -176,27 +177,27 @@ function executeCalls(): void {
       const run = allCalls[call.name as keyof typeof allCalls] as (...args: readonly unknown[]) => unknown;
       const result = run(...call.args);
       setFull(false);
-      report({ kind: "result", id: call.id, result });
+      sendReport({ kind: "result", id: call.id, result });
       waitingCalls.shift();
     } catch (error) {
       if (!isDiskFull(options.file, error)) {
-        fail(fileFailure(options.file, error, call.name === "open"));
+        reportFailureAndExit(toStoreFailure(options.file, error, call.name === "open"));
         return;
       }
       setFull(true);
       if (database !== undefined) {
-        prepare(database);
+        createWriters(database);
         checkpoint(database);
       }
-      retry = setTimeout(executeCalls, options.retryMs);
+      retryTimer = setTimeout(executeCalls, options.retryMs);
       return;
     }
   }
 }
 
 function setFull(full: boolean): void {
-  if (full !== isFull) report({ kind: "full", full });
-  isFull = full;
+  if (full !== isDiskKnownFull) sendReport({ kind: "full", full });
+  isDiskKnownFull = full;
 }
 
 /**
@@ -213,18 +214,18 @@ function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "P
 
 function close(): void {
   clearTimeout(catchUpTimer);
-  clearTimeout(retry);
+  clearTimeout(retryTimer);
   // Closing also merges the write-ahead log into the database file, if there is space.
   database?.close();
-  port.close();
+  storePort.close();
 }
 
-function fail(error: unknown): void {
+function reportFailureAndExit(error: unknown): void {
   waitingCalls.length = 0;
   clearTimeout(catchUpTimer);
   // An error other than an `OperatingFailure` means a bug. Rethrowing it ends the thread with an error, which stops the
   // replica.
   if (!(error instanceof OperatingFailure)) throw error;
-  report(failedReport(error));
-  port.close();
+  sendReport(threadFailureReport(error));
+  storePort.close();
 }

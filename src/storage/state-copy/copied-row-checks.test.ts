@@ -12,23 +12,25 @@ import {
   rowFormats,
 } from "../store/row-ranges.ts";
 import { checkRange } from "./copied-row-checks.ts";
-import { storeOf } from "./copy.test-support.ts";
+import { sampleStoreWith } from "./copy.test-support.ts";
 
-const frozen = await storeOf(40).openSnapshot();
-const { state } = frozen;
+const sampleSnapshot = await sampleStoreWith(40).openSnapshot();
+const { state } = sampleSnapshot;
 const { counters } = state;
 
-async function rowsOf<Table extends AppendOnlyTable>(table: Table): Promise<AppendOnlyRows[Table][]> {
-  return [...decodeRange(await frozen.rows(table, 0, 1e9), rowFormats[table].read)];
+async function readSnapshotRows<Table extends AppendOnlyTable>(
+  table: Table,
+): Promise<AppendOnlyRows[Table][]> {
+  return [...decodeRange(await sampleSnapshot.rows(table, 0, 1e9), rowFormats[table].read)];
 }
 
-const orders = await rowsOf("orders");
-const answers = await rowsOf("answers");
-const cancellations = await rowsOf("cancellations");
-const journal = await rowsOf("journal");
+const orders = await readSnapshotRows("orders");
+const answers = await readSnapshotRows("answers");
+const cancellations = await readSnapshotRows("cancellations");
+const journal = await readSnapshotRows("journal");
 assert.ok(orders.length > 100 && answers.length > 20 && cancellations.length > 5);
 
-function check<Table extends AppendOnlyTable>(
+function checkRows<Table extends AppendOnlyTable>(
   table: Table,
   rows: readonly AppendOnlyRows[Table][],
   cursor = 0,
@@ -37,29 +39,32 @@ function check<Table extends AppendOnlyTable>(
 }
 
 /** Passes the rows to `checkRange` in ranges of seven. Returns the cursor after the last range. */
-function checkAll<Table extends AppendOnlyTable>(
+function checkInRanges<Table extends AppendOnlyTable>(
   table: Table,
   rows: readonly AppendOnlyRows[Table][],
 ): number {
   let cursor = 0;
-  for (let at = 0; at < rows.length; at += 7) cursor = check(table, rows.slice(at, at + 7), cursor);
+  for (let at = 0; at < rows.length; at += 7) cursor = checkRows(table, rows.slice(at, at + 7), cursor);
   return cursor;
 }
 
 test("checkRange returns the cursor of the next range, or the same cursor for an empty range", () => {
-  assert.equal(checkAll("orders", orders), counters.nextOrder);
-  assert.equal(checkAll("answers", answers), answers.at(-1)?.position);
-  assert.equal(checkAll("cancellations", cancellations), cancellations.at(-1)?.position);
-  for (const table of ["orders", "answers", "cancellations"] as const) assert.equal(check(table, [], 5), 5);
+  assert.equal(checkInRanges("orders", orders), counters.nextOrder);
+  assert.equal(checkInRanges("answers", answers), answers.at(-1)?.position);
+  assert.equal(checkInRanges("cancellations", cancellations), cancellations.at(-1)?.position);
+  for (const table of ["orders", "answers", "cancellations"] as const)
+    assert.equal(checkRows(table, [], 5), 5);
 });
 
-function changed<T>(rows: readonly T[], at: number, change: (row: T) => Partial<T>): T[] {
+function withChangedRow<T>(rows: readonly T[], at: number, change: (row: T) => Partial<T>): T[] {
   return rows.map((row, i) => (i === at ? { ...row, ...change(row) } : row));
 }
 
-const tooLate = { position: position(counters.position + 1) };
+const positionAfterState = { position: position(counters.position + 1) };
 
-const damages: { readonly [Table in AppendOnlyTable]: Readonly<Record<string, AppendOnlyRows[Table][]>> } = {
+const damagedRowsByTable: {
+  readonly [Table in AppendOnlyTable]: Readonly<Record<string, AppendOnlyRows[Table][]>>;
+} = {
   orders: {
     "a gap": orders.toSpliced(3, 1),
     "an order twice": orders.toSpliced(3, 0, ...orders.slice(2, 3)),
@@ -68,37 +73,45 @@ const damages: { readonly [Table in AppendOnlyTable]: Readonly<Record<string, Ap
       ...orders,
       { ...(orders.at(-1) as OrderRow), number: counters.nextOrder, position: counters.position },
     ],
-    "an order from after the state": changed(orders, orders.length - 1, () => tooLate),
-    "positions that do not ascend": changed(orders, 3, () => ({ position: position(1) })),
-    "a total that is wrong": changed(orders, 3, ({ totalMinor }) => ({ totalMinor: totalMinor + 1 })),
-    "an item that is not there": changed(orders, 3, ({ lines }) => ({
+    "an order from after the state": withChangedRow(orders, orders.length - 1, () => positionAfterState),
+    "positions that do not ascend": withChangedRow(orders, 3, () => ({ position: position(1) })),
+    "a total that is wrong": withChangedRow(orders, 3, ({ totalMinor }) => ({ totalMinor: totalMinor + 1 })),
+    "an item that is not there": withChangedRow(orders, 3, ({ lines }) => ({
       lines: lines.map((line) => ({ ...line, id: itemId(counters.nextItem) })),
     })),
   },
   answers: {
     "one twice": answers.toSpliced(3, 0, ...answers.slice(2, 3)),
-    "one of a session": changed(answers, 3, () => ({ id: state.sessionAnswers[0]?.id as StoredReply["id"] })),
-    "one from after the state": changed(answers, answers.length - 1, () => tooLate),
-    "a tick from after the state": changed(answers, 3, () => ({ tick: ticks(counters.ticks + 1) })),
-    "an order that is not there": changed(answers, 3, () => ({
+    "one of a session": withChangedRow(answers, 3, () => ({
+      id: state.sessionAnswers[0]?.id as StoredReply["id"],
+    })),
+    "one from after the state": withChangedRow(answers, answers.length - 1, () => positionAfterState),
+    "a tick from after the state": withChangedRow(answers, 3, () => ({ tick: ticks(counters.ticks + 1) })),
+    "an order that is not there": withChangedRow(answers, 3, () => ({
       outcome: { kind: "order", number: counters.nextOrder },
     })),
   },
   cancellations: {
     "one twice": cancellations.toSpliced(3, 0, ...cancellations.slice(2, 3)),
-    "one from after the state": changed(cancellations, cancellations.length - 1, () => tooLate),
-    "one of an order that is not there": changed(cancellations, 3, () => ({ order: counters.nextOrder })),
+    "one from after the state": withChangedRow(
+      cancellations,
+      cancellations.length - 1,
+      () => positionAfterState,
+    ),
+    "one of an order that is not there": withChangedRow(cancellations, 3, () => ({
+      order: counters.nextOrder,
+    })),
   },
   journal: {
     "one twice": journal.toSpliced(3, 0, ...journal.slice(2, 3)),
-    "one from after the state": changed(journal, journal.length - 1, () => tooLate),
+    "one from after the state": withChangedRow(journal, journal.length - 1, () => positionAfterState),
   },
 };
 
 test("checkRange refuses copied rows that are missing, duplicated, out of order, or inconsistent with the copied state", () => {
   const refused = <Table extends AppendOnlyTable>(table: Table): void => {
-    for (const [what, rows] of Object.entries<AppendOnlyRows[Table][]>(damages[table]))
-      assert.throws(() => check(table, rows), DecodeError, `${table} with ${what}`);
+    for (const [what, rows] of Object.entries<AppendOnlyRows[Table][]>(damagedRowsByTable[table]))
+      assert.throws(() => checkRows(table, rows), DecodeError, `${table} with ${what}`);
   };
   refused("orders");
   refused("answers");
@@ -107,12 +120,12 @@ test("checkRange refuses copied rows that are missing, duplicated, out of order,
 });
 
 test("checkRange refuses a stored reply whose position is not after the range's cursor", () => {
-  assert.throws(() => check("answers", answers, answers[0]?.position), DecodeError);
+  assert.throws(() => checkRows("answers", answers, answers[0]?.position), DecodeError);
 });
 
 test("checkRange refuses an encoded range of rows with an extra or a missing byte", async () => {
   for (const table of ["orders", "answers"] as const) {
-    const bytes = await frozen.rows(table, 0, 1e9);
+    const bytes = await sampleSnapshot.rows(table, 0, 1e9);
     for (const bad of [Uint8Array.of(...bytes, 0), bytes.subarray(0, -1)])
       assert.throws(() => checkRange(table, bad, 0, counters), DecodeError);
   }

@@ -4,11 +4,11 @@
  * when it installs the copy.
  */
 import { DecodeError } from "../../lib/bytes.ts";
-import { numberAt, type SkippedRange } from "../../market/tables/skipped-orders.ts";
+import { nextUnskippedNumber, type SkippedRange } from "../../market/tables/skipped-orders.ts";
 import type { Counters } from "../../market/values/counters.ts";
 import { type AppendOnlyRows, type AppendOnlyTable, readRange } from "../store/row-ranges.ts";
 
-const checks: {
+const rowChecksByTable: {
   readonly [Table in AppendOnlyTable]: (row: AppendOnlyRows[Table], counters: Counters) => void;
 } = {
   orders({ number, lines, totalMinor }, { nextOrder, nextItem }) {
@@ -54,9 +54,9 @@ export function checkRange<Table extends AppendOnlyTable>(
     if (position <= before || position > counters.position)
       throw new DecodeError(`the row at position ${position} of the table ${table} is out of order`);
     before = position;
-    checks[table](row, counters);
+    rowChecksByTable[table](row, counters);
     if (!("number" in row)) return;
-    const expected = numberAt(skipped, nextOrder);
+    const expected = nextUnskippedNumber(skipped, nextOrder);
     if (row.number !== expected)
       throw new DecodeError(`found order ${row.number} instead of order ${expected}`);
     nextOrder = expected + 1;

@@ -38,20 +38,20 @@ type Answer<Kind extends CopyReply["kind"]> = Extract<CopyReply, { kind: Kind }>
 export class CopyClient {
   readonly #connection: Connection;
   readonly #signal: AbortSignal;
-  readonly #abort = (): void => this.close();
-  #pending: PromiseWithResolvers<CopyReply> | undefined;
+  readonly #onAbort = (): void => this.close();
+  #pendingAnswer: PromiseWithResolvers<CopyReply> | undefined;
 
   /**
    * Connects to the source replica, and identifies this process with `hello`. Aborting `signal` closes the connection.
    */
   constructor(source: ServiceAddress, hello: Hello, signal: AbortSignal) {
-    const frame = (kind: number, body: ByteReader): void => this.#received(kind, body);
-    const closed = (error: Error | undefined): void => this.#lost(error);
+    const frame = (kind: number, body: ByteReader): void => this.#onFrame(kind, body);
+    const closed = (error: Error | undefined): void => this.#onClosed(error);
     const socket = connectTo(source, () => {});
     this.#connection = new Connection(socket, { frame, closed }, source.name);
     this.#connection.send(helloFrame, hello);
     this.#signal = signal;
-    signal.addEventListener("abort", this.#abort);
+    signal.addEventListener("abort", this.#onAbort);
   }
 
   /**
@@ -62,11 +62,11 @@ export class CopyClient {
     request: CopyRequest,
     kind: Kind,
   ): Promise<Answer<Kind>> {
-    assert(this.#pending === undefined, "a copy client sends one request at a time");
+    assert(this.#pendingAnswer === undefined, "a copy client sends one request at a time");
     if (!this.#connection.send(copyRequests[request.kind], request))
       throw new SourceFailed("closed the connection", false);
     const pending = Promise.withResolvers<CopyReply>();
-    this.#pending = pending;
+    this.#pendingAnswer = pending;
     const timer = setTimeout(
       () => pending.reject(new SourceFailed("does not answer", false)),
       answerTimeoutMs,
@@ -78,23 +78,23 @@ export class CopyClient {
       return answer as Answer<Kind>;
     } finally {
       clearTimeout(timer);
-      this.#pending = undefined;
+      this.#pendingAnswer = undefined;
     }
   }
 
   close(): void {
-    this.#signal.removeEventListener("abort", this.#abort);
+    this.#signal.removeEventListener("abort", this.#onAbort);
     this.#connection.close();
   }
 
-  #received(kind: number, body: ByteReader): void {
-    if (this.#pending === undefined) throw new DecodeError("received an answer without a request");
-    this.#pending.resolve(readMessage(copyReplies, kind, body));
+  #onFrame(kind: number, body: ByteReader): void {
+    if (this.#pendingAnswer === undefined) throw new DecodeError("received an answer without a request");
+    this.#pendingAnswer.resolve(readMessage(copyReplies, kind, body));
   }
 
-  #lost(error: Error | undefined): void {
+  #onClosed(error: Error | undefined): void {
     const damaged = error instanceof DecodeError;
-    this.#pending?.reject(
+    this.#pendingAnswer?.reject(
       new SourceFailed(error === undefined ? "closed the connection" : error.message, damaged),
     );
   }
@@ -104,7 +104,10 @@ export class CopyClient {
  * Asks the peers for the newest rules version that they support, and returns the lowest answer. A replica that does not
  * answer counts as 1: programs that support only version 1 do not know this request.
  */
-export async function rulesKnownBy(peers: readonly ServiceAddress[], hello: Hello): Promise<number> {
+export async function queryLowestRulesVersion(
+  peers: readonly ServiceAddress[],
+  hello: Hello,
+): Promise<number> {
   const signal = new AbortController().signal;
   const answers = await Promise.all(
     peers.map((peer) => queryRulesVersion(new CopyClient(peer, hello, signal))),
@@ -127,7 +130,10 @@ async function queryRulesVersion(link: CopyClient): Promise<number> {
  * Asks a replica for the object keys of the log segments that it has recently archived. The result is empty if that
  * replica is unknown, slow, or runs an older version.
  */
-export async function archivedBy(peer: ServiceAddress | undefined, hello: Hello): Promise<readonly string[]> {
+export async function queryArchivedSegments(
+  peer: ServiceAddress | undefined,
+  hello: Hello,
+): Promise<readonly string[]> {
   if (peer === undefined) return [];
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), archivedTimeoutMs);

@@ -7,74 +7,74 @@ import { openMemoryStore } from "../store/memory-store.ts";
 import type { Snapshot } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
 import {
-  assertSame,
+  assertSameStore,
   copyOptions,
+  decodeOrders,
   openSource,
-  ordersOf,
-  storeOf,
+  sampleStoreWith,
   withAlteredSnapshots,
 } from "./copy.test-support.ts";
 import { copyState } from "./copy-state.ts";
 
 /** Wraps a snapshot so that the orders read from it are altered by `change`. */
-function changingOrders(frozen: Snapshot, change: (orders: OrderRow[]) => OrderRow[]): Snapshot {
+function withAlteredOrders(frozen: Snapshot, change: (orders: OrderRow[]) => OrderRow[]): Snapshot {
   return {
     ...frozen,
     rows: async (table, cursor, maxBytes) => {
       const range = await frozen.rows(table, cursor, maxBytes);
       if (table !== "orders") return range;
-      return encodeRange(change(ordersOf(range)), orderRow.write, Number.POSITIVE_INFINITY);
+      return encodeRange(change(decodeOrders(range)), orderRow.write, Number.POSITIVE_INFINITY);
     },
   };
 }
 
-const damages: Readonly<Record<string, (orders: OrderRow[]) => OrderRow[]>> = {
+const orderDamages: Readonly<Record<string, (orders: OrderRow[]) => OrderRow[]>> = {
   "an order is missing": (orders) => orders.toSpliced(1, 1),
   "an order comes twice": (orders) => orders.toSpliced(1, 0, ...orders.slice(0, 1)),
   "a total is wrong": (orders) => orders.map((order) => ({ ...order, totalMinor: order.totalMinor + 1 })),
   "the orders end early": () => [],
 };
-for (const [what, change] of Object.entries(damages)) {
+for (const [what, change] of Object.entries(orderDamages)) {
   test(`a state copy warns about a source replica in which ${what}, and copies from another replica instead`, async (t) => {
-    const model = storeOf(50);
+    const model = sampleStoreWith(50);
     const damaged = await openSource(
       t,
       2,
-      withAlteredSnapshots(model, (frozen) => changingOrders(frozen, change)),
+      withAlteredSnapshots(model, (frozen) => withAlteredOrders(frozen, change)),
     );
     const good = await openSource(t, 3, model);
     const store = openMemoryStore();
     const options = copyOptions(store, [damaged, good]);
     await copyState(options);
-    await assertSame(store, model);
+    await assertSameStore(store, model);
     const warnings = options.events.filter((event) => event.kind === "warning");
     assert.equal(warnings.length, 1);
     assert.match(warnings[0]?.message ?? "", /^the state of order-2 cannot be copied: .*order/);
   });
 }
 
-const otherTimes = (orders: OrderRow[]): OrderRow[] =>
+const withShiftedTimes = (orders: OrderRow[]): OrderRow[] =>
   orders.map((order) => ({ ...order, at: order.at + 1 }));
 
 test("copied rows that do not match the state's hash are not installed, and are copied again from another replica", async (t) => {
-  const model = storeOf(50);
+  const model = sampleStoreWith(50);
   const damaged = await openSource(
     t,
     2,
-    withAlteredSnapshots(model, (frozen) => changingOrders(frozen, otherTimes)),
+    withAlteredSnapshots(model, (frozen) => withAlteredOrders(frozen, withShiftedTimes)),
   );
   const good = await openSource(t, 3, model);
   const store = openMemoryStore();
   const options = copyOptions(store, [damaged, good]);
   await copyState(options);
-  await assertSame(store, model);
+  await assertSameStore(store, model);
   const [warning] = options.events.filter((event) => event.kind === "warning");
   assert.match(warning?.message ?? "", /order-2 cannot be copied: the copy is refused/);
 });
 
 test("a state copy fails with a wrong-data error if every source replica sends rows that do not match its state hash", async (t) => {
-  const model = storeOf(50);
-  const damaged = withAlteredSnapshots(model, (frozen) => changingOrders(frozen, otherTimes));
+  const model = sampleStoreWith(50);
+  const damaged = withAlteredSnapshots(model, (frozen) => withAlteredOrders(frozen, withShiftedTimes));
   const sources = [await openSource(t, 2, damaged), await openSource(t, 3, damaged)];
   const store = openMemoryStore();
   await assert.rejects(

@@ -10,28 +10,28 @@ import { logIndex } from "../../lib/units.ts";
 import { readState } from "../../market/state/state-codec.ts";
 import { type CopyRequest, copyRequests } from "../../protocol/copy.ts";
 import { helloFrame } from "../../protocol/hello.ts";
-import { findOrders } from "../store/all-pages.test-support.ts";
+import { findAllOrders } from "../store/all-pages.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import {
   copierHello,
+  decodeOrders,
   openSource,
-  ordersOf,
-  storeOf,
+  sampleStoreWith,
   type TestSource,
   withAlteredSnapshots,
 } from "./copy.test-support.ts";
-import { archivedBy, CopyClient, SourceFailed } from "./copy-client.ts";
+import { CopyClient, queryArchivedSegments, SourceFailed } from "./copy-client.ts";
 import { CopySource, copySourceLimits } from "./copy-source.ts";
 
-const begin: CopyRequest = { kind: "begin", atLeast: logIndex(1) };
+const beginRequest: CopyRequest = { kind: "begin", atLeast: logIndex(1) };
 
-function linkTo(t: TestContext, source: TestSource): CopyClient {
+function connectCopyClient(t: TestContext, source: TestSource): CopyClient {
   const link = new CopyClient(source.address, copierHello, new AbortController().signal);
   t.after(() => link.close());
   return link;
 }
 
-function refused(error: unknown): boolean {
+function isUnavailableRefusal(error: unknown): boolean {
   return error instanceof SourceFailed && !error.damaged && error.message === "refuses: unavailable";
 }
 
@@ -39,7 +39,7 @@ function refused(error: unknown): boolean {
  * Connects to the source as a copying client, and sends all `requests` at once. When the first answer arrives, sends
  * the requests in `afterwards`. Resolves when the source has closed the connection.
  */
-async function sayAll(
+async function sendUntilDisconnected(
   t: TestContext,
   source: TestSource,
   requests: readonly CopyRequest[],
@@ -63,16 +63,16 @@ async function sayAll(
 
 test("asking a replica for its archived segments returns their keys, or an empty list if it is unreachable", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const source = await openSource(t, 2, storeOf(1), { archived: () => ["a", "b"] });
-  assert.deepEqual(await archivedBy(source.address, copierHello), ["a", "b"]);
+  const source = await openSource(t, 2, sampleStoreWith(1), { archived: () => ["a", "b"] });
+  assert.deepEqual(await queryArchivedSegments(source.address, copierHello), ["a", "b"]);
   await source.close();
-  assert.deepEqual(await archivedBy(source.address, copierHello), []);
+  assert.deepEqual(await queryArchivedSegments(source.address, copierHello), []);
 });
 
 test("a source replica sends its state in several parts, then rows from any cursor, and an empty range after the last row", async (t) => {
-  const store = storeOf(100);
-  const link = linkTo(t, await openSource(t, 2, store));
-  let part = await link.ask(begin, "state");
+  const store = sampleStoreWith(100);
+  const link = connectCopyClient(t, await openSource(t, 2, store));
+  let part = await link.ask(beginRequest, "state");
   const parts = [part.bytes];
   while (part.more) {
     part = await link.ask({ kind: "more" }, "state");
@@ -84,11 +84,11 @@ test("a source replica sends its state in several parts, then rows from any curs
   const last = state.counters.nextOrder - 1;
   const { rows } = await link.ask({ kind: "orders", cursor: last }, "rows");
   assert.deepEqual(
-    ordersOf(rows),
-    (await findOrders(store, { limit: 1 })).map(({ order }) => order),
+    decodeOrders(rows),
+    (await findAllOrders(store, { limit: 1 })).map(({ order }) => order),
   );
   const none = await link.ask({ kind: "orders", cursor: state.counters.nextOrder }, "rows");
-  assert.deepEqual(ordersOf(none.rows), []);
+  assert.deepEqual(decodeOrders(none.rows), []);
   for (const kind of ["cancellations", "answers"] as const) {
     const some = await link.ask({ kind, cursor: 0 }, "rows");
     assert.ok(new ByteReader(some.rows).varint() > 0);
@@ -98,7 +98,7 @@ test("a source replica sends its state in several parts, then rows from any curs
 });
 
 test("a replica serves two state copies at once, and refuses a third until one client has disconnected", async (t) => {
-  const model = storeOf(10);
+  const model = sampleStoreWith(10);
   const closed = Promise.withResolvers<void>();
   const store = withAlteredSnapshots(model, (frozen) => ({
     ...frozen,
@@ -108,52 +108,55 @@ test("a replica serves two state copies at once, and refuses a third until one c
     },
   }));
   const source = await openSource(t, 2, store);
-  const [first, second] = [linkTo(t, source), linkTo(t, source)];
-  await first.ask(begin, "state");
-  await second.ask(begin, "state");
-  await assert.rejects(linkTo(t, source).ask(begin, "state"), refused);
+  const [first, second] = [connectCopyClient(t, source), connectCopyClient(t, source)];
+  await first.ask(beginRequest, "state");
+  await second.ask(beginRequest, "state");
+  await assert.rejects(connectCopyClient(t, source).ask(beginRequest, "state"), isUnavailableRefusal);
   first.close();
   await closed.promise;
-  await linkTo(t, source).ask(begin, "state");
+  await connectCopyClient(t, source).ask(beginRequest, "state");
 });
 
 test("a replica refuses to be copied if its store is empty, is behind the requested index, or is itself receiving a copy", async (t) => {
   const asked = { kind: "begin", atLeast: logIndex(11) } as const;
-  const behind = await openSource(t, 2, storeOf(10));
-  await assert.rejects(linkTo(t, behind).ask(asked, "state"), refused);
+  const behind = await openSource(t, 2, sampleStoreWith(10));
+  await assert.rejects(connectCopyClient(t, behind).ask(asked, "state"), isUnavailableRefusal);
   const empty = await openSource(t, 3, openMemoryStore());
-  await assert.rejects(linkTo(t, empty).ask({ kind: "begin", atLeast: logIndex(0) }, "state"), refused);
-  const store = storeOf(10);
+  await assert.rejects(
+    connectCopyClient(t, empty).ask({ kind: "begin", atLeast: logIndex(0) }, "state"),
+    isUnavailableRefusal,
+  );
+  const store = sampleStoreWith(10);
   await store.beginCopy();
   const copying = await openSource(t, 4, store);
-  await assert.rejects(linkTo(t, copying).ask(begin, "state"), refused);
+  await assert.rejects(connectCopyClient(t, copying).ask(beginRequest, "state"), isUnavailableRefusal);
 });
 
 test("if the source's store fails during a state copy, the client gets a refusal with the failure's code", async (t) => {
-  const store = withAlteredSnapshots(storeOf(10), (frozen) => ({
+  const store = withAlteredSnapshots(sampleStoreWith(10), (frozen) => ({
     ...frozen,
     rows: () => Promise.reject(new OperatingFailure("storage", "The view is over.")),
   }));
-  const link = linkTo(t, await openSource(t, 2, store, { partBytes: 1_000_000 }));
-  await link.ask(begin, "state");
+  const link = connectCopyClient(t, await openSource(t, 2, store, { partBytes: 1_000_000 }));
+  await link.ask(beginRequest, "state");
   await assert.rejects(link.ask({ kind: "orders", cursor: 0 }, "rows"), /refuses: storage/);
 });
 
 for (const [what, requests] of [
-  ["begins twice", [begin, begin]],
+  ["begins twice", [beginRequest, beginRequest]],
   ["asks for rows before it began", [{ kind: "orders", cursor: 0 }]],
   ["asks for answers before it began", [{ kind: "answers", cursor: 0 }]],
   ["asks for more of a state before it began", [{ kind: "more" }]],
 ] as const) {
   test(`a source replica disconnects a copying client that ${what}`, async (t) => {
-    await sayAll(t, await openSource(t, 2, storeOf(10)), requests);
+    await sendUntilDisconnected(t, await openSource(t, 2, sampleStoreWith(10)), requests);
   });
 }
 
 test("a source replica disconnects a copying client that sends a request before the previous one is answered", async (t) => {
-  const source = await openSource(t, 2, storeOf(10), { partBytes: 1_000_000 });
+  const source = await openSource(t, 2, sampleStoreWith(10), { partBytes: 1_000_000 });
   const first: CopyRequest = { kind: "orders", cursor: 0 };
-  await sayAll(t, source, [begin], [first, first]);
+  await sendUntilDisconnected(t, source, [beginRequest], [first, first]);
 });
 
 test("a source replica disconnects a copying client that stays idle for the timeout", async (t) => {
@@ -161,7 +164,7 @@ test("a source replica disconnects a copying client that stays idle for the time
   const socket = new Socket();
   t.after(() => socket.destroy());
   const connection = new Connection(socket, { frame: () => {}, closed: () => {} });
-  const source = new CopySource({ store: storeOf(10), knownRules: () => 1 });
+  const source = new CopySource({ store: sampleStoreWith(10), knownRules: () => 1 });
   source.accept(connection);
   t.mock.timers.tick(copySourceLimits.idleMs - 1);
   assert.equal(socket.destroyed, false);
@@ -173,7 +176,7 @@ test("closing the copy server waits for running reads of a snapshot, and then re
   const reading = Promise.withResolvers<void>();
   const gate = Promise.withResolvers<void>();
   const done: string[] = [];
-  const store = withAlteredSnapshots(storeOf(10), (frozen) => ({
+  const store = withAlteredSnapshots(sampleStoreWith(10), (frozen) => ({
     ...frozen,
     rows: async (table, cursor, maxBytes) => {
       reading.resolve();
@@ -187,8 +190,8 @@ test("closing the copy server waits for running reads of a snapshot, and then re
     },
   }));
   const source = await openSource(t, 2, store, { partBytes: 1_000_000 });
-  const link = linkTo(t, source);
-  await link.ask(begin, "state");
+  const link = connectCopyClient(t, source);
+  await link.ask(beginRequest, "state");
   const lost = assert.rejects(link.ask({ kind: "orders", cursor: 0 }, "rows"), SourceFailed);
   await reading.promise;
   const closing = source.close();

@@ -11,7 +11,7 @@ import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import { readMessage } from "../../lib/net/frame.ts";
-import type { Acceptor } from "../../lib/net/listener.ts";
+import type { ConnectionHandler } from "../../lib/net/listener.ts";
 import type { LogIndex } from "../../lib/units.ts";
 import { encodeState } from "../../market/state/state-codec.ts";
 import { type CopyReply, type CopyRequest, copyReplies, copyRequests } from "../../protocol/copy.ts";
@@ -48,7 +48,7 @@ export interface CopySourceOptions {
 export class CopySource {
   readonly #options: Required<CopySourceOptions>;
   readonly #links = new Set<CopierLink>();
-  #copies = 0;
+  #activeCopies = 0;
 
   constructor(options: CopySourceOptions) {
     const { partBytes, rangeBytes } = copySourceLimits;
@@ -56,7 +56,7 @@ export class CopySource {
   }
 
   /** Takes over a new connection whose first message has identified the peer as a client that copies state. */
-  accept(connection: Connection): Acceptor {
+  accept(connection: Connection): ConnectionHandler {
     const link = new CopierLink(connection, this.#options, () => this.#admit(link));
     this.#links.add(link);
     void link.released.then(() => this.#links.delete(link));
@@ -65,9 +65,9 @@ export class CopySource {
 
   /** Takes one of the limited slots for concurrent copies, until `link` is released. Returns false if none is free. */
   #admit(link: CopierLink): boolean {
-    if (this.#copies >= copySourceLimits.copies) return false;
-    this.#copies++;
-    void link.released.then(() => this.#copies--);
+    if (this.#activeCopies >= copySourceLimits.copies) return false;
+    this.#activeCopies++;
+    void link.released.then(() => this.#activeCopies--);
     return true;
   }
 
@@ -78,7 +78,7 @@ export class CopySource {
 }
 
 /** The connection to one copying client, together with the snapshot of the store that this client is copying. */
-class CopierLink implements Acceptor {
+class CopierLink implements ConnectionHandler {
   readonly #connection: Connection;
   readonly #options: Required<CopySourceOptions>;
   readonly #admit: () => boolean;
@@ -87,8 +87,8 @@ class CopierLink implements Acceptor {
   #phase: "new" | "copying" | "over" = "new";
   #answering = false;
   #closed = false;
-  #frozen: Snapshot | undefined;
-  #parts: Generator<Uint8Array, void> | undefined;
+  #openSnapshot: Snapshot | undefined;
+  #stateParts: Generator<Uint8Array, void> | undefined;
   /** The next part of the state to send; `undefined` once all are sent. */
   #nextPart: Uint8Array | undefined;
 
@@ -116,11 +116,11 @@ class CopierLink implements Acceptor {
     if (!this.#isExpected(request))
       throw new DecodeError(`a copier sent an unexpected request: ${request.kind}`);
     this.#answering = true;
-    this.#answer(request).then(
-      (answer) => this.#answered(answer),
+    this.#computeAnswer(request).then(
+      (answer) => this.#sendAnswer(answer),
       (error) => {
         if (!(error instanceof OperatingFailure)) throw error;
-        this.#answered({ kind: "refused", code: error.code });
+        this.#sendAnswer({ kind: "refused", code: error.code });
       },
     );
   }
@@ -128,8 +128,8 @@ class CopierLink implements Acceptor {
   closed(): void {
     this.#closed = true;
     clearTimeout(this.#idleTimer);
-    // The snapshot cannot be released while a request is reading it. In that case, `#answered` releases it later.
-    if (!this.#answering) this.#release();
+    // The snapshot cannot be released while a request is reading it. In that case, `#sendAnswer` releases it later.
+    if (!this.#answering) this.#releaseSnapshot();
   }
 
   #isExpected(request: CopyRequest): boolean {
@@ -139,17 +139,17 @@ class CopierLink implements Acceptor {
     return this.#phase === "copying" && this.#nextPart === undefined;
   }
 
-  async #answer(request: CopyRequest): Promise<CopyReply> {
+  async #computeAnswer(request: CopyRequest): Promise<CopyReply> {
     switch (request.kind) {
       case "begin":
-        return this.#begin(request.atLeast);
+        return this.#beginCopy(request.atLeast);
       case "more":
-        return this.#statePart();
+        return this.#nextStateReply();
       case "orders":
       case "cancellations":
       case "journal":
       case "answers":
-        return this.#rows(request.kind, request.cursor);
+        return this.#rowsReply(request.kind, request.cursor);
       case "rules":
         return { kind: "rules", version: this.#options.knownRules() };
       case "archived":
@@ -159,7 +159,7 @@ class CopierLink implements Acceptor {
     }
   }
 
-  async #begin(atLeast: LogIndex): Promise<CopyReply> {
+  async #beginCopy(atLeast: LogIndex): Promise<CopyReply> {
     const { store } = this.#options;
     const refused = { kind: "refused", code: "unavailable" } as const;
     if (!this.#admit()) return refused;
@@ -168,33 +168,36 @@ class CopierLink implements Acceptor {
     await store.flush();
     if (store.flushed < atLeast) return refused;
     // Rejects if the store is empty or is itself being copied into.
-    this.#frozen = await store.openSnapshot();
-    this.#parts = encodeState(schema, this.#frozen.state, this.#options.partBytes);
-    this.#nextPart = this.#parts.next().value ?? undefined;
+    this.#openSnapshot = await store.openSnapshot();
+    this.#stateParts = encodeState(schema, this.#openSnapshot.state, this.#options.partBytes);
+    this.#nextPart = this.#stateParts.next().value ?? undefined;
     this.#phase = "copying";
-    return this.#statePart();
+    return this.#nextStateReply();
   }
 
-  async #rows(table: AppendOnlyTable, cursor: number): Promise<CopyReply> {
-    return { kind: "rows", rows: await this.#snapshot().rows(table, cursor, this.#options.rangeBytes) };
+  async #rowsReply(table: AppendOnlyTable, cursor: number): Promise<CopyReply> {
+    return {
+      kind: "rows",
+      rows: await this.#requireSnapshot().rows(table, cursor, this.#options.rangeBytes),
+    };
   }
 
-  #statePart(): CopyReply {
-    const { index, term } = this.#snapshot();
+  #nextStateReply(): CopyReply {
+    const { index, term } = this.#requireSnapshot();
     const bytes = present(this.#nextPart, "a part of the state");
-    this.#nextPart = this.#parts?.next().value ?? undefined;
+    this.#nextPart = this.#stateParts?.next().value ?? undefined;
     return { kind: "state", index, term, more: this.#nextPart !== undefined, bytes };
   }
 
-  #snapshot(): Snapshot {
-    return present(this.#frozen, "the snapshot of a running copy");
+  #requireSnapshot(): Snapshot {
+    return present(this.#openSnapshot, "the snapshot of a running copy");
   }
 
-  #answered(answer: CopyReply): void {
+  #sendAnswer(answer: CopyReply): void {
     this.#answering = false;
     if (answer.kind === "refused") this.#phase = "over";
     if (this.#closed) {
-      this.#release();
+      this.#releaseSnapshot();
       return;
     }
     this.#idleTimer.refresh();
@@ -203,11 +206,11 @@ class CopierLink implements Acceptor {
     if (!this.#connection.send<unknown>(copyReplies[answer.kind], answer)) this.#connection.close();
   }
 
-  #release(): void {
+  #releaseSnapshot(): void {
     this.#phase = "over";
-    const closing = this.#frozen === undefined ? Promise.resolve() : this.#frozen.close();
-    this.#frozen = undefined;
-    this.#parts = undefined;
+    const closing = this.#openSnapshot === undefined ? Promise.resolve() : this.#openSnapshot.close();
+    this.#openSnapshot = undefined;
+    this.#stateParts = undefined;
     this.#nextPart = undefined;
     void closing.then(this.#released.resolve);
   }

@@ -6,22 +6,22 @@ import { logIndex } from "../../lib/units.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
 import {
-  assertSame,
+  assertSameStore,
   copyOptions,
   countingStore,
   openSource,
   SampleEntries,
+  sampleStoreWith,
   sortedState,
-  storeOf,
   type TestSource,
   withAlteredSnapshots,
 } from "./copy.test-support.ts";
 import { copySourceLimits } from "./copy-source.ts";
 import { type CopyStateOptions, copyState } from "./copy-state.ts";
 
-const entries = 300;
+const entryCount = 300;
 
-async function orderCount(store: Store): Promise<number> {
+async function countOrders(store: Store): Promise<number> {
   return (await store.load()).state?.counters.nextOrder ?? 0;
 }
 
@@ -29,7 +29,7 @@ async function orderCount(store: Store): Promise<number> {
  * Serves copies of `store`, and calls `act` before reading each range of orders. `act` gets the number of ranges read
  * so far.
  */
-function watchedSource(
+function openWatchedSource(
   t: TestContext,
   id: number,
   store: Store,
@@ -47,13 +47,13 @@ function watchedSource(
 }
 
 test("copying a replica's state in many small ranges produces a store that equals the source", async (t) => {
-  const model = storeOf(entries);
+  const model = sampleStoreWith(entryCount);
   const source = await openSource(t, 2, model);
   const store = openMemoryStore();
   const counted = countingStore(store);
-  const options = copyOptions(counted, [source], { atLeast: logIndex(entries) });
+  const options = copyOptions(counted, [source], { atLeast: logIndex(entryCount) });
   const copied = await copyState(options);
-  await assertSame(store, model);
+  await assertSameStore(store, model);
   const { index, term, state } = await model.load();
   assert.deepEqual(
     { ...copied, state: sortedState(copied.state) },
@@ -73,22 +73,22 @@ test("a replica that fell behind keeps its own rows during a state copy, and fet
   const model = openMemoryStore();
   const store = openMemoryStore();
   feed.append(100, model, store);
-  const before = await orderCount(store);
+  const before = await countOrders(store);
   feed.append(100, model);
   const source = await openSource(t, 2, model);
   const counted = countingStore(store);
   await copyState(copyOptions(counted, [source], { atLeast: logIndex(150) }));
-  await assertSame(store, model);
-  assert.equal(counted.orders, (await orderCount(model)) - before);
+  await assertSameStore(store, model);
+  assert.equal(counted.orders, (await countOrders(model)) - before);
 });
 
 test("when the source replica fails during a state copy, another one continues it, and no order is copied twice", async (t) => {
   const feed = new SampleEntries();
   const first = openMemoryStore();
   const second = openMemoryStore();
-  feed.append(entries, first, second);
+  feed.append(entryCount, first, second);
   feed.append(5, second);
-  const dying: TestSource = await watchedSource(t, 2, first, (ranges) => {
+  const dying: TestSource = await openWatchedSource(t, 2, first, (ranges) => {
     if (ranges === 10) void dying.close();
   });
   const other = await openSource(t, 3, second);
@@ -96,8 +96,8 @@ test("when the source replica fails during a state copy, another one continues i
   const counted = countingStore(store);
   const options = copyOptions(counted, [dying, other]);
   await copyState(options);
-  await assertSame(store, second);
-  assert.equal(counted.orders, await orderCount(second));
+  await assertSameStore(store, second);
+  assert.equal(counted.orders, await countOrders(second));
   assert.deepEqual(
     options.events.map((event) => "from" in event && `${event.kind} ${event.from}`),
     ["snapshot-started order-2", "snapshot-started order-3", "snapshot-installed order-3"],
@@ -105,13 +105,13 @@ test("when the source replica fails during a state copy, another one continues i
 });
 
 test("an aborted state copy rejects with the abort reason, and the next copy resumes where it stopped", async (t) => {
-  const model = storeOf(entries);
+  const model = sampleStoreWith(entryCount);
   const store = openMemoryStore();
   const counted = countingStore(store);
   const abort = new AbortController();
   const reason = new Error("the replica stops");
   const held = Promise.withResolvers<void>();
-  const source = await watchedSource(t, 2, model, (ranges) => {
+  const source = await openWatchedSource(t, 2, model, (ranges) => {
     if (ranges !== 10) return;
     abort.abort(reason);
     return held.promise;
@@ -121,8 +121,8 @@ test("an aborted state copy rejects with the abort reason, and the next copy res
   assert.equal((await store.load()).copying, true);
   assert.ok(counted.orders > 0, "some orders were stored");
   await copyState(copyOptions(counted, [source]));
-  await assertSame(store, model);
-  assert.equal(counted.orders, await orderCount(model));
+  await assertSameStore(store, model);
+  assert.equal(counted.orders, await countOrders(model));
 });
 
 test("a state copy can be aborted while it keeps retrying an unreachable replica", async () => {
@@ -157,7 +157,7 @@ test("a source replica that is behind the requested log index refuses the copy, 
   const { index } = await copyState(options);
   assert.equal(index, 20);
   assert.equal(asked, 3);
-  await assertSame(copy, model);
+  await assertSameStore(copy, model);
 });
 
 test("if a state copy continues from a replica with an older state, the newer rows copied so far are removed", async (t) => {
@@ -167,30 +167,30 @@ test("if a state copy continues from a replica with an older state, the newer ro
   feed.append(100, model);
   const store = openMemoryStore();
   const counted = countingStore(store);
-  const few = await orderCount(old);
-  const dying: TestSource = await watchedSource(t, 2, model, () => {
+  const few = await countOrders(old);
+  const dying: TestSource = await openWatchedSource(t, 2, model, () => {
     if (counted.orders > few) void dying.close();
   });
   const other = await openSource(t, 3, old);
   await copyState(copyOptions(counted, [dying, other]));
   assert.ok(counted.orders > few);
-  await assertSame(store, old);
+  await assertSameStore(store, old);
 });
 
 test("a copied state is the source's state at the start of the copy, even if the source takes orders meanwhile", async (t) => {
   const feed = new SampleEntries();
   const [model, busy] = [openMemoryStore(), openMemoryStore()];
   feed.append(100, model, busy);
-  const source = await watchedSource(t, 2, busy, () => feed.append(5, busy));
+  const source = await openWatchedSource(t, 2, busy, () => feed.append(5, busy));
   const store = openMemoryStore();
   const { index } = await copyState(copyOptions(store, [source]));
   assert.equal(index, 100);
   assert.ok(busy.flushed > 150, `the source went on to ${busy.flushed}`);
-  await assertSame(store, model);
+  await assertSameStore(store, model);
 });
 
 test("a state copy fails with the receiving store's error if that store cannot write the rows", async (t) => {
-  const source = await openSource(t, 2, storeOf(50));
+  const source = await openSource(t, 2, sampleStoreWith(50));
   const store = openMemoryStore();
   const full: CopyStateOptions["store"] = {
     flush: () => store.flush(),
@@ -205,7 +205,7 @@ test("a state copy fails with the receiving store's error if that store cannot w
 });
 
 test("of three replicas that copy from one source, two copy at once and the third afterwards", async (t) => {
-  const model = storeOf(entries);
+  const model = sampleStoreWith(entryCount);
   const twoAtIt = Promise.withResolvers<void>();
   let views = 0;
   let most = 0;
@@ -228,7 +228,7 @@ test("of three replicas that copy from one source, two copy at once and the thir
   const stores = [openMemoryStore(), openMemoryStore(), openMemoryStore()];
   await Promise.all(stores.map((store) => copyState(copyOptions(store, [source]))));
   assert.equal(most, copySourceLimits.copies);
-  for (const store of stores) await assertSame(store, model);
+  for (const store of stores) await assertSameStore(store, model);
 });
 
 test("a state copy moves on to the next replica if the first does not answer within five seconds", async (t) => {
@@ -238,7 +238,7 @@ test("a state copy moves on to the next replica if the first does not answer wit
     closed: () => {},
   }));
   t.after(() => silent.close());
-  const model = storeOf(20);
+  const model = sampleStoreWith(20);
   const good = await openSource(t, 3, model);
   const mute = {
     address: { id: 2, name: "order-2", host: "127.0.0.1", port: silent.port },
@@ -250,5 +250,5 @@ test("a state copy moves on to the next replica if the first does not answer wit
   await heard.promise;
   t.mock.timers.tick(5_000);
   await copying;
-  await assertSame(store, model);
+  await assertSameStore(store, model);
 });

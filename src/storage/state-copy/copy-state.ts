@@ -76,14 +76,14 @@ export async function copyState(options: CopyStateOptions): Promise<CopiedState>
   const first = integerBetween(random, 0, Math.max(0, options.peers().length - 1));
   for (let attempt = 0; ; attempt++) {
     const peers = options.peers();
-    if (peers.length === 0 || (attempt > 0 && attempt % peers.length === 0)) await pause(signal);
+    if (peers.length === 0 || (attempt > 0 && attempt % peers.length === 0)) await pauseBetweenRounds(signal);
     const source = peers[(first + attempt) % peers.length];
-    const copied = source && (await copying.tryFrom(source));
+    const copied = source && (await copying.tryCopyFrom(source));
     if (copied !== undefined) return copied;
   }
 }
 
-async function pause(signal: AbortSignal): Promise<void> {
+async function pauseBetweenRounds(signal: AbortSignal): Promise<void> {
   try {
     await setTimeout(copyLimits.pauseMs, undefined, { signal });
   } catch {
@@ -96,20 +96,20 @@ class StateCopy {
   /** The names of sources that sent invalid data, and when to try them again (monotonic milliseconds). */
   readonly #damagedUntil = new Map<string, number>();
   /** The names of the source replicas whose state hash did not match the rows in this store. */
-  readonly #mismatched = new Set<string>();
+  readonly #mismatchedSources = new Set<string>();
 
   constructor(options: CopyStateOptions) {
     this.#options = options;
   }
 
   /** Copies from one source. Returns `undefined` if this source cannot complete the copy. */
-  async tryFrom(source: ServiceAddress): Promise<CopiedState | undefined> {
+  async tryCopyFrom(source: ServiceAddress): Promise<CopiedState | undefined> {
     const { hello, signal, onEvent } = this.#options;
     signal.throwIfAborted();
     if (performance.now() < (this.#damagedUntil.get(source.name) ?? 0)) return undefined;
     const link = new CopyClient(source, hello, signal);
     try {
-      return await this.#from(source, link);
+      return await this.#copyFrom(source, link);
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof SourceFailed)) throw error;
@@ -126,7 +126,7 @@ class StateCopy {
     }
   }
 
-  async #from(source: ServiceAddress, link: CopyClient): Promise<CopiedState> {
+  async #copyFrom(source: ServiceAddress, link: CopyClient): Promise<CopiedState> {
     const { store, signal, onEvent } = this.#options;
     const atLeast = logIndex(Math.max(this.#options.atLeast, store.flushed));
     const copied = await fetchState(link, atLeast);
@@ -163,8 +163,8 @@ class StateCopy {
       // After a hash mismatch, the wrong rows may have come from any source, or may predate the copy. So give up only
       // when every source has been tried.
       if (!isWrongData(error)) throw error;
-      this.#mismatched.add(source.name);
-      if (this.#options.peers().every(({ name }) => this.#mismatched.has(name))) throw error;
+      this.#mismatchedSources.add(source.name);
+      if (this.#options.peers().every(({ name }) => this.#mismatchedSources.has(name))) throw error;
       throw new SourceFailed(error.message, true);
     }
   }
@@ -215,7 +215,7 @@ async function fetchRows(
       await writing;
       // The cursor did not move, so the range was empty: the table has no more rows.
       if (next === cursor) break;
-      writing = checkedWrite(copy.add(table, rows));
+      writing = awaitRowsWritten(copy.add(table, rows));
       // A failure is handled where `writing` is awaited; without this, Node would report an unhandled rejection.
       writing.catch(() => undefined);
       cursor = next;
@@ -243,7 +243,7 @@ function decodeFromSource<T>(read: () => T): T {
  * Waits until the store has written rows from a source replica. If the store rejects them, throws a `SourceFailed` that
  * marks the source as damaged.
  */
-async function checkedWrite(writing: Promise<void>): Promise<void> {
+async function awaitRowsWritten(writing: Promise<void>): Promise<void> {
   try {
     await writing;
   } catch (error) {

@@ -7,7 +7,7 @@ import type { TestContext } from "node:test";
 import { ByteReader } from "../../lib/bytes.ts";
 import { equalHash } from "../../lib/hash128.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
-import { type Acceptor, Listener } from "../../lib/net/listener.ts";
+import { type ConnectionHandler, Listener } from "../../lib/net/listener.ts";
 import { type LogIndex, logIndex, term } from "../../lib/units.ts";
 import type { MarketState, RowChanges } from "../../market/state/state.ts";
 import type { OrderRow } from "../../market/tables/rows.ts";
@@ -20,9 +20,15 @@ import { sampleEntries } from "../store/sample-entries.test-support.ts";
 import { CopySource, type CopySourceOptions } from "./copy-source.ts";
 import type { CopyEvent, CopyStateOptions } from "./copy-state.ts";
 
-const host = "127.0.0.1";
-const cluster = "c";
-export const copierHello: Hello = { cluster, role: "copier", name: "order-1", id: 1, incarnation: 1 };
+const loopbackHost = "127.0.0.1";
+const sampleCluster = "c";
+export const copierHello: Hello = {
+  cluster: sampleCluster,
+  role: "copier",
+  name: "order-1",
+  id: 1,
+  incarnation: 1,
+};
 
 /** Appends the log entries of a sample market to stores. Every instance produces the same entries. */
 export class SampleEntries {
@@ -43,7 +49,7 @@ export class SampleEntries {
 }
 
 /** Creates a memory store that contains this many sample log entries. */
-export function storeOf(entries: number): Store {
+export function sampleStoreWith(entries: number): Store {
   const store = openMemoryStore();
   new SampleEntries().append(entries, store);
   return store;
@@ -85,12 +91,12 @@ export async function openSource(
     rangeBytes: 2_000,
     ...options,
   });
-  const listener = await Listener.open({ host, port: 0 }, (connection) => {
-    let acceptAfterHello: Acceptor | undefined;
+  const listener = await Listener.open({ host: loopbackHost, port: 0 }, (connection) => {
+    let acceptAfterHello: ConnectionHandler | undefined;
     return {
       frame: (kind, body) => {
         if (acceptAfterHello !== undefined) return acceptAfterHello.frame(kind, body);
-        readHello(body, cluster);
+        readHello(body, sampleCluster);
         acceptAfterHello = source.accept(connection);
       },
       closed: () => acceptAfterHello?.closed(),
@@ -102,7 +108,7 @@ export async function openSource(
     return closing;
   };
   t.after(close);
-  return { address: { id, name: `order-${id}`, host, port: listener.port }, close };
+  return { address: { id, name: `order-${id}`, host: loopbackHost, port: listener.port }, close };
 }
 
 type CopierStore = CopyStateOptions["store"];
@@ -155,7 +161,7 @@ export function copyOptions(
   };
 }
 
-export function ordersOf(rows: Uint8Array): OrderRow[] {
+export function decodeOrders(rows: Uint8Array): OrderRow[] {
   const reader = new ByteReader(rows);
   return Array.from({ length: reader.varint() }, () => orderRow.read(reader));
 }
@@ -171,7 +177,7 @@ export function sortedState(state: MarketState | undefined): unknown {
 }
 
 /** Checks that `copy` has the same content as `model` and passes its checks. */
-export async function assertSame(copy: Store, model: Store): Promise<void> {
+export async function assertSameStore(copy: Store, model: Store): Promise<void> {
   const [held, expected] = [await copy.load(), await model.load()];
   assert.equal(held.index, expected.index);
   assert.equal(held.term, expected.term);

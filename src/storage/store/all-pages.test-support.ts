@@ -10,7 +10,7 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { orderStateRow } from "../../market/tables/rows.ts";
 import type { OrderFilter, OrdersPage, Store } from "./port.ts";
 
-function ordersOn({ numbers, rows }: OrdersPage): OrderState[] {
+function decodeOrdersPage({ numbers, rows }: OrdersPage): OrderState[] {
   const reader = new ByteReader(rows);
   const states = numbers.map(() => orderStateRow.read(reader));
   reader.end();
@@ -22,13 +22,16 @@ function ordersOn({ numbers, rows }: OrdersPage): OrderState[] {
 }
 
 /** All orders that match the filter, however many pages they take. */
-export async function findOrders(store: Pick<Store, "orders">, filter: OrderFilter): Promise<OrderState[]> {
+export async function findAllOrders(
+  store: Pick<Store, "orders">,
+  filter: OrderFilter,
+): Promise<OrderState[]> {
   const found: OrderState[] = [];
   let { before } = filter;
   for (;;) {
     const limit = filter.limit - found.length;
     const page = await store.orders({ ...filter, ...(before !== undefined && { before }), limit });
-    found.push(...ordersOn(page));
+    found.push(...decodeOrdersPage(page));
     if (page.next === undefined) return found;
     assert.ok(page.next < (before ?? Number.POSITIVE_INFINITY), "a page looks further than the one before");
     before = page.next;
@@ -36,7 +39,7 @@ export async function findOrders(store: Pick<Store, "orders">, filter: OrderFilt
 }
 
 /** All changes up to `through`, however many pages they take. */
-export async function findChanges(
+export async function findAllChanges(
   store: Pick<Store, "changes">,
   filter: Omit<ChangesFilter, "after">,
 ): Promise<ChangeRow[]> {

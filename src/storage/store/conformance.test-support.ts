@@ -13,15 +13,15 @@ import { itemId, type LogIndex, logIndex, orderNumber, type Term, term } from ".
 import type { ChangesFilter } from "../../market/state/changes-page.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import type { MarketState, RowChanges } from "../../market/state/state.ts";
-import { allTablesWith } from "../../market/state/state.ts";
+import { buildTableFields } from "../../market/state/state.ts";
 import { KeyedRows } from "../../market/tables/keyed-rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
-import { findChanges, findOrders } from "./all-pages.test-support.ts";
+import { findAllChanges, findAllOrders } from "./all-pages.test-support.ts";
 import { openMemoryStore } from "./memory-store.ts";
 import type { OrderFilter, Store } from "./port.ts";
 import { sampleChangeKinds, sampleEntries, sampleKey } from "./sample-entries.test-support.ts";
 
-export interface StoreSubject {
+export interface StoreUnderTest {
   /** A new, empty store. */
   open(): Promise<Store>;
   /** Opens the same store again after it was closed. Present only if the implementation is persistent. */
@@ -34,7 +34,7 @@ export interface StoreSubject {
 const sampleTerm = (index: LogIndex): Term => term(1 + Math.floor(index / 40));
 
 /** Append the next `count` sample entries to every store. */
-export function appendSample(
+export function appendSampleEntries(
   entries: Iterator<RowChanges>,
   from: LogIndex,
   count: number,
@@ -54,7 +54,7 @@ export function sortedState(state: MarketState | undefined): MarketState | undef
   if (state === undefined) return undefined;
   return {
     ...state,
-    ...allTablesWith(schema, (table) => new KeyedRows(table, rowsIn(state, table)).all()),
+    ...buildTableFields(schema, (table) => new KeyedRows(table, rowsIn(state, table)).all()),
     sessionAnswers: state.sessionAnswers.toSorted((a, b) => a.position - b.position),
   };
 }
@@ -67,7 +67,7 @@ export async function assertSameState(store: Store, model: Store): Promise<void>
   assert.deepEqual(sortedState(actual.state), sortedState(expected.state));
 }
 
-const filters: readonly Omit<OrderFilter, "limit">[] = [
+const sampleFilters: readonly Omit<OrderFilter, "limit">[] = [
   {},
   { item: 2 },
   { customer: "customer 1" },
@@ -93,21 +93,25 @@ export async function assertSameOrders(
   model: Store,
   limits: readonly number[] = byDepth([7], [7], [1, 7, 100_000]),
 ): Promise<void> {
-  for (const filter of filters) {
+  for (const filter of sampleFilters) {
     for (const limit of limits) {
       const asked = { ...filter, limit };
-      assert.deepEqual(await findOrders(store, asked), await findOrders(model, asked), JSON.stringify(asked));
+      assert.deepEqual(
+        await findAllOrders(store, asked),
+        await findAllOrders(model, asked),
+        JSON.stringify(asked),
+      );
     }
   }
 }
 
-export function describeStore(name: string, subject: StoreSubject): void {
+export function describeStoreConformance(name: string, subject: StoreUnderTest): void {
   let store: Store;
   let model: Store;
   let entries: Iterator<RowChanges>;
   let last = logIndex(0);
   const append = (count: number): void => {
-    last = appendSample(entries, last, count, [store, model]);
+    last = appendSampleEntries(entries, last, count, [store, model]);
   };
   const open = async (): Promise<void> => {
     store = await subject.open();
@@ -125,7 +129,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
       assert.deepEqual(await store.load(), { index: 0, term: 0, state: undefined, copying: false });
       assert.equal(store.flushed, 0);
       assert.equal(await store.order(orderNumber(0)), undefined);
-      assert.deepEqual(await findOrders(store, { limit: 10 }), []);
+      assert.deepEqual(await findAllOrders(store, { limit: 10 }), []);
       assert.deepEqual(await store.answers([sampleKey(0)]), [undefined]);
       await store.flush();
       await store.waitForCapacity();
@@ -211,8 +215,8 @@ export function describeStore(name: string, subject: StoreSubject): void {
           limit: 30,
           ...(item !== undefined && { item }),
         };
-        const all = await findChanges(store, filter);
-        assert.deepEqual(all, await findChanges(model, { ...filter, limit: 1_000_000 }));
+        const all = await findAllChanges(store, filter);
+        assert.deepEqual(all, await findAllChanges(model, { ...filter, limit: 1_000_000 }));
         assert.ok(all.every(({ position }, i) => position > (all[i - 1]?.position ?? 0)));
         const kinds = new Set(all.flatMap(({ changes }) => changes.map(({ kind }) => kind)));
         for (const kind of sampleChangeKinds) assert.ok(kinds.has(kind), kind);
@@ -222,7 +226,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
     it("filtering the change feed by a key, such as a hold's id, returns only the changes with that key", async () => {
       const { position: through } = (await model.load()).state?.counters ?? {};
       assert.ok(through !== undefined);
-      const keyed = (await findChanges(model, { through, limit: 1_000_000 })).flatMap((row) =>
+      const keyed = (await findAllChanges(model, { through, limit: 1_000_000 })).flatMap((row) =>
         row.changes.flatMap((change) => {
           const key = schema.kindOfChange(change).key?.(change);
           return key === undefined ? [] : [{ key, row: { ...row, changes: [change] } }];
@@ -230,8 +234,8 @@ export function describeStore(name: string, subject: StoreSubject): void {
       );
       assert.ok(keyed.length > 1);
       for (const { key, row } of [...keyed.slice(0, 5), ...keyed.slice(-5)]) {
-        assert.deepEqual(await findChanges(store, { through, key, limit: 30 }), [row]);
-        assert.deepEqual(await findChanges(store, { through, key: [key[0], 0, 0, 0], limit: 30 }), []);
+        assert.deepEqual(await findAllChanges(store, { through, key, limit: 30 }), [row]);
+        assert.deepEqual(await findAllChanges(store, { through, key: [key[0], 0, 0, 0], limit: 30 }), []);
       }
     });
 
@@ -239,13 +243,13 @@ export function describeStore(name: string, subject: StoreSubject): void {
       const paged = [];
       let before = orderNumber(Number.MAX_SAFE_INTEGER);
       for (;;) {
-        const page = await findOrders(store, { item: 2, before, limit: 10 });
+        const page = await findAllOrders(store, { item: 2, before, limit: 10 });
         paged.push(...page);
         const oldest = page.at(-1);
         if (oldest === undefined) break;
         before = oldest.order.number;
       }
-      assert.deepEqual(paged, await findOrders(model, { item: 2, limit: 100_000 }));
+      assert.deepEqual(paged, await findAllOrders(model, { item: 2, limit: 100_000 }));
     });
 
     it("a stored reply is found by its idempotency key at any moment while it moves from the write buffer to disk", async () => {

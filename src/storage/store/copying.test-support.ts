@@ -10,10 +10,10 @@ import { logIndex, position, term } from "../../lib/units.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import { cancellationRow } from "../../market/tables/rows.ts";
 import {
-  appendSample,
+  appendSampleEntries,
   assertSameOrders,
   assertSameState,
-  type StoreSubject,
+  type StoreUnderTest,
   sortedState,
 } from "./conformance.test-support.ts";
 import { openMemoryStore } from "./memory-store.ts";
@@ -30,10 +30,10 @@ import { sampleEntries, sampleKey } from "./sample-entries.test-support.ts";
 /** The size of one range of copied rows. It is small in these tests, so that copying a state takes many ranges. */
 const rangeBytes = 2_000;
 
-const tables = ["orders", "cancellations", "journal", "answers"] as const;
+const appendOnlyTables = ["orders", "cancellations", "journal", "answers"] as const;
 
 /** Reads all rows of one of a snapshot's append-only tables, range by range. */
-async function allRows<Table extends AppendOnlyTable>(
+async function readAllRows<Table extends AppendOnlyTable>(
   snapshot: Snapshot,
   table: Table,
 ): Promise<AppendOnlyRows[Table][]> {
@@ -46,12 +46,12 @@ async function allRows<Table extends AppendOnlyTable>(
 }
 
 /** Copy one more range of missing rows. Returns false if none are missing. */
-export async function copyRange(
+export async function copyNextRange(
   snapshot: Snapshot,
   copy: IncomingCopy,
   bytes = rangeBytes,
 ): Promise<boolean> {
-  for (const table of tables) {
+  for (const table of appendOnlyTables) {
     const range = await snapshot.rows(table, copy.progress[table], bytes);
     if (range[0] === 0) continue;
     await copy.add(table, range);
@@ -61,9 +61,13 @@ export async function copyRange(
 }
 
 /** Copies all missing rows from the snapshot, and installs its state. Returns the number of ranges copied. */
-export async function copyAll(snapshot: Snapshot, copy: IncomingCopy, bytes = rangeBytes): Promise<number> {
+export async function copyWholeSnapshot(
+  snapshot: Snapshot,
+  copy: IncomingCopy,
+  bytes = rangeBytes,
+): Promise<number> {
   let ranges = 0;
-  while (await copyRange(snapshot, copy, bytes)) ranges++;
+  while (await copyNextRange(snapshot, copy, bytes)) ranges++;
   await copy.install(snapshot.index, snapshot.term, snapshot.state);
   return ranges;
 }
@@ -82,7 +86,7 @@ const failsWith = (code: string, message: RegExp) => (error: unknown) => {
   return true;
 };
 
-export function describeCopying(name: string, subject: StoreSubject): void {
+export function describeCopying(name: string, subject: StoreUnderTest): void {
   describe(`a ${name} store that is being copied from`, () => {
     let store: Store;
     let model: Store;
@@ -96,9 +100,9 @@ export function describeCopying(name: string, subject: StoreSubject): void {
     afterEach(() => subject.close());
 
     it("a snapshot keeps returning the rows of one state while new log entries are appended to its store", async () => {
-      appendSample(entries, logIndex(0), 120, [store, model]);
+      appendSampleEntries(entries, logIndex(0), 120, [store, model]);
       const [snapshot, expected] = [await store.openSnapshot(), await model.openSnapshot()];
-      appendSample(entries, logIndex(120), 100, [store]);
+      appendSampleEntries(entries, logIndex(120), 100, [store]);
       await store.flush();
       assert.deepEqual([snapshot.index, snapshot.term], [120, 4]);
       assert.deepEqual(sortedState(snapshot.state), sortedState(expected.state));
@@ -107,18 +111,18 @@ export function describeCopying(name: string, subject: StoreSubject): void {
         ["cancellations", 30],
         ["answers", 100],
       ] as const) {
-        const rows = await allRows(snapshot, table);
+        const rows = await readAllRows(snapshot, table);
         assert.ok(rows.length > least, `${rows.length} ${table}`);
-        assert.deepEqual(rows, await allRows(expected, table));
+        assert.deepEqual(rows, await readAllRows(expected, table));
       }
       await snapshot.close();
     });
 
     it("a snapshot returns at least one row per range however small the size limit, and an empty range after the last row", async () => {
-      appendSample(entries, logIndex(0), 50, [store]);
+      appendSampleEntries(entries, logIndex(0), 50, [store]);
       const snapshot = await store.openSnapshot();
       const { nextOrder, position: last } = snapshot.state.counters;
-      for (const table of tables) {
+      for (const table of appendOnlyTables) {
         assert.equal((await snapshot.rows(table, 3, 1))[0], 1);
         const end = table === "orders" ? nextOrder : last;
         assert.deepEqual([...(await snapshot.rows(table, end, rangeBytes))], [0]);
@@ -129,7 +133,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
     it("a store refuses snapshots and digests while it is empty or is receiving a state copy", async () => {
       await assert.rejects(store.openSnapshot(), failsWith("unavailable", /empty/));
       await assert.rejects(store.digest(), failsWith("unavailable", /empty/));
-      appendSample(entries, logIndex(0), 5, [store]);
+      appendSampleEntries(entries, logIndex(0), 5, [store]);
       await store.beginCopy();
       await assert.rejects(store.openSnapshot(), failsWith("unavailable", /being copied/));
       await assert.rejects(store.digest(), failsWith("unavailable", /being copied/));
@@ -162,15 +166,18 @@ export function describeCopying(name: string, subject: StoreSubject): void {
     for (const own of [0, 70]) {
       const which = own === 0 ? "empty" : "behind";
       it(`a store that was ${which} equals the source after a state copy, and stays equal as both append further entries`, async () => {
-        appendSample(entries, logIndex(0), own, [store, source]);
-        appendSample(entries, logIndex(own), 200 - own, [source]);
+        appendSampleEntries(entries, logIndex(0), own, [store, source]);
+        appendSampleEntries(entries, logIndex(own), 200 - own, [source]);
         const before = (await store.load()).state?.counters.nextOrder ?? 0;
         const copy = await store.beginCopy();
         assert.equal(copy.progress.orders, before);
-        assert.ok((await copyAll(await source.openSnapshot(), copy)) > 10, "the copy took many ranges");
+        assert.ok(
+          (await copyWholeSnapshot(await source.openSnapshot(), copy)) > 10,
+          "the copy took many ranges",
+        );
         assert.equal(store.flushed, 200);
         await assertSame();
-        appendSample(entries, logIndex(200), 60, [store, source]);
+        appendSampleEntries(entries, logIndex(200), 60, [store, source]);
         await assertSame();
         await store.flush();
         await assertSame();
@@ -178,27 +185,27 @@ export function describeCopying(name: string, subject: StoreSubject): void {
     }
 
     it("a store reports an unfinished state copy, and refuses to append log entries until the copy is installed", async () => {
-      appendSample(entries, logIndex(0), 20, [store, source]);
+      appendSampleEntries(entries, logIndex(0), 20, [store, source]);
       const own = await store.load();
-      appendSample(entries, logIndex(20), 30, [source]);
+      appendSampleEntries(entries, logIndex(20), 30, [source]);
       const copy = await store.beginCopy();
       const snapshot = await source.openSnapshot();
-      await copyRange(snapshot, copy);
+      await copyNextRange(snapshot, copy);
       const loaded = await store.load();
       assert.equal(loaded.copying, true);
       assert.deepEqual([loaded.index, sortedState(loaded.state)], [20, sortedState(own.state)]);
       const rows = entries.next().value as RowChanges;
       assert.throws(() => store.append(logIndex(51), term(2), rows), /a copy is under way/);
-      await copyAll(snapshot, copy);
+      await copyWholeSnapshot(snapshot, copy);
       assert.equal((await store.load()).copying, false);
     });
 
     it("a store refuses repeated or malformed ranges of copied rows, and the copy then succeeds with correct ones", async () => {
-      appendSample(entries, logIndex(0), 100, [source]);
+      appendSampleEntries(entries, logIndex(0), 100, [source]);
       const snapshot = await source.openSnapshot();
       const copy = await store.beginCopy();
       const wrong = failsWith("wrong-data", /the copy is refused/);
-      for (const table of tables) {
+      for (const table of appendOnlyTables) {
         const range = await snapshot.rows(table, 0, rangeBytes);
         await assert.rejects(copy.add(table, range.subarray(0, -1)), wrong);
         // This range announces 2^32 rows, but contains none.
@@ -209,17 +216,17 @@ export function describeCopying(name: string, subject: StoreSubject): void {
           await assert.rejects(copy.add(table, duplicateCancellation(range)), wrong);
       }
       await assert.rejects(copy.install(snapshot.index, snapshot.term, snapshot.state), wrong);
-      await copyAll(snapshot, copy);
+      await copyWholeSnapshot(snapshot, copy);
       await assertSame();
     });
 
     it("a store discards copied rows that do not match the state hash, and keeps the rows that it had before", async () => {
-      appendSample(entries, logIndex(0), 40, [store, source]);
-      appendSample(entries, logIndex(40), 60, [source]);
+      appendSampleEntries(entries, logIndex(0), 40, [store, source]);
+      appendSampleEntries(entries, logIndex(40), 60, [source]);
       const snapshot = await source.openSnapshot();
       const copy = await store.beginCopy();
       const before = copy.progress;
-      while (await copyRange(snapshot, copy));
+      while (await copyNextRange(snapshot, copy));
       const { state } = snapshot;
       const items = state.items.map((item, i) => (i === 0 ? { ...item, title: "another" } : item));
       await assert.rejects(
@@ -227,32 +234,32 @@ export function describeCopying(name: string, subject: StoreSubject): void {
         failsWith("wrong-data", /match the state hash|the state records/),
       );
       assert.deepEqual(copy.progress, before);
-      await copyAll(snapshot, copy);
+      await copyWholeSnapshot(snapshot, copy);
       await assertSame();
     });
 
     it("a store can install a state that is older than the rows copied so far, but not one older than its own state", async () => {
-      const early = appendSample(entries, logIndex(0), 30, [store, source]);
+      const early = appendSampleEntries(entries, logIndex(0), 30, [store, source]);
       const older = await source.openSnapshot();
-      appendSample(entries, early, 20, [store, source]);
-      appendSample(entries, logIndex(50), 50, [source]);
+      appendSampleEntries(entries, early, 20, [store, source]);
+      appendSampleEntries(entries, logIndex(50), 50, [source]);
       const wanted = await source.openSnapshot();
       const expected = await source.load();
-      appendSample(entries, logIndex(100), 30, [source]);
+      appendSampleEntries(entries, logIndex(100), 30, [source]);
       const newer = await source.openSnapshot();
       const copy = await store.beginCopy();
-      while (await copyRange(newer, copy));
+      while (await copyNextRange(newer, copy));
       await assert.rejects(
         copy.install(older.index, older.term, older.state),
         failsWith("wrong-data", /the copy is refused/),
       );
-      await copyAll(wanted, copy);
+      await copyWholeSnapshot(wanted, copy);
       assert.deepEqual(sortedState((await store.load()).state), sortedState(expected.state));
       assert.deepEqual((await store.digest()).problems, []);
       // No rows of the newer snapshot remain, so the log entries that produced them can be appended again.
       const again = sampleEntries({ seed: 5, ordersPerEntry: 8 });
       for (let i = 0; i < 100; i++) again.next();
-      appendSample(again, logIndex(100), 30, [store]);
+      appendSampleEntries(again, logIndex(100), 30, [store]);
       await assertSame();
     });
 
@@ -260,13 +267,13 @@ export function describeCopying(name: string, subject: StoreSubject): void {
     if (reopen === undefined) return;
 
     it("a state copy that is interrupted by a restart resumes where it stopped, even from a newer snapshot", async () => {
-      appendSample(entries, logIndex(0), 25, [store, source]);
-      let at = appendSample(entries, logIndex(25), 150, [source]);
+      appendSampleEntries(entries, logIndex(0), 25, [store, source]);
+      let at = appendSampleEntries(entries, logIndex(25), 150, [source]);
       for (let round = 0; ; round++) {
         const copy = await store.beginCopy();
         const snapshot = await source.openSnapshot();
         let more = true;
-        for (let range = 0; range <= round && more; range++) more = await copyRange(snapshot, copy);
+        for (let range = 0; range <= round && more; range++) more = await copyNextRange(snapshot, copy);
         if (!more) {
           await copy.install(snapshot.index, snapshot.term, snapshot.state);
           assert.ok(round > 3, "the copy broke off several times");
@@ -278,13 +285,13 @@ export function describeCopying(name: string, subject: StoreSubject): void {
         assert.equal((await store.load()).copying, true);
         const resumed = await store.beginCopy();
         assert.deepEqual(resumed.progress, progress);
-        at = appendSample(entries, at, 5, [source]);
+        at = appendSampleEntries(entries, at, 5, [source]);
       }
       await store.close();
       store = await reopen();
       assert.equal(store.flushed, at);
       await assertSame();
-      appendSample(entries, at, 20, [store, source]);
+      appendSampleEntries(entries, at, 20, [store, source]);
       await assertSame();
     });
   });

@@ -33,7 +33,7 @@ export function readBatch(payload: Uint8Array, index: LogIndex): Batch<Command> 
  * Loads the stored data that these entries need: the replies to their idempotency keys, and the rows that their commands
  * read.
  */
-export async function loadKnownRows(
+export async function loadRowsForEntries(
   { store, market }: { readonly store: Store; readonly market: Market },
   entries: readonly { readonly batch: Batch<Command> | undefined }[],
 ): Promise<StoredRowCache> {

@@ -3,25 +3,25 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { equalHash } from "../../lib/hash128.ts";
 import { logIndex, position } from "../../lib/units.ts";
-import { findChanges } from "./all-pages.test-support.ts";
+import { findAllChanges } from "./all-pages.test-support.ts";
 import {
-  appendSample,
+  appendSampleEntries,
   assertSameOrders,
   assertSameState,
-  type StoreSubject,
+  type StoreUnderTest,
 } from "./conformance.test-support.ts";
-import { copyAll, copyRange } from "./copying.test-support.ts";
+import { copyNextRange, copyWholeSnapshot } from "./copying.test-support.ts";
 import { openMemoryStore } from "./memory-store.ts";
 import type { Store } from "./port.ts";
 import { sampleEntries } from "./sample-entries.test-support.ts";
 
-const sample = () => sampleEntries({ seed: 5, ordersPerEntry: 8, erases: true });
+const sampleEntriesWithErasures = () => sampleEntries({ seed: 5, ordersPerEntry: 8, erases: true });
 
 /** The sample customers that are still mentioned anywhere in the store's change feed, sorted. */
-async function customersIn(store: Store): Promise<readonly string[]> {
+async function listMentionedCustomers(store: Store): Promise<readonly string[]> {
   const { state } = await store.load();
   const through = state?.counters.position ?? position(0);
-  const changes = await findChanges(store, { through, limit: 500 });
+  const changes = await findAllChanges(store, { through, limit: 500 });
   return [...new Set(JSON.stringify(changes).match(/customer \d/g))].sort();
 }
 
@@ -31,16 +31,16 @@ async function assertConsistent(store: Store): Promise<void> {
   assert.deepEqual(problems, []);
 }
 
-export function describeErasing(name: string, subject: StoreSubject): void {
+export function describeErasing(name: string, subject: StoreUnderTest): void {
   describe(`a ${name} store from which customers are erased`, () => {
     it("a store returns no data of an erased customer, both before and after the erasure is flushed", async () => {
       const [store, model] = [await subject.open(), openMemoryStore()];
-      const entries = sample();
-      let last = appendSample(entries, logIndex(0), 150, [store, model]);
+      const entries = sampleEntriesWithErasures();
+      let last = appendSampleEntries(entries, logIndex(0), 150, [store, model]);
       await store.flush();
-      last = appendSample(entries, last, 60, [store, model]);
+      last = appendSampleEntries(entries, last, 60, [store, model]);
       await assertSameOrders(store, model);
-      assert.deepEqual(await customersIn(store), await customersIn(model));
+      assert.deepEqual(await listMentionedCustomers(store), await listMentionedCustomers(model));
       await store.flush();
       await assertSameOrders(store, model);
       await assertSameState(store, model);
@@ -50,18 +50,18 @@ export function describeErasing(name: string, subject: StoreSubject): void {
 
     it("customer erasures reach a store through a state copy, even if the copy spans several snapshots", async () => {
       const [target, source] = [await subject.open(), openMemoryStore()];
-      const entries = sample();
-      const both = appendSample(entries, logIndex(0), 60, [target, source]);
-      let last = appendSample(entries, both, 80, [source]);
+      const entries = sampleEntriesWithErasures();
+      const both = appendSampleEntries(entries, logIndex(0), 60, [target, source]);
+      let last = appendSampleEntries(entries, both, 80, [source]);
       await target.flush();
       const copy = await target.beginCopy();
       const first = await source.openSnapshot();
-      for (let ranges = 0; ranges < 5; ranges++) assert.ok(await copyRange(first, copy));
-      last = appendSample(entries, last, 80, [source]);
-      await copyAll(await source.openSnapshot(), copy);
+      for (let ranges = 0; ranges < 5; ranges++) assert.ok(await copyNextRange(first, copy));
+      last = appendSampleEntries(entries, last, 80, [source]);
+      await copyWholeSnapshot(await source.openSnapshot(), copy);
       await assertSameOrders(target, source);
-      assert.deepEqual(await customersIn(target), await customersIn(source));
-      appendSample(entries, last, 40, [target, source]);
+      assert.deepEqual(await listMentionedCustomers(target), await listMentionedCustomers(source));
+      appendSampleEntries(entries, last, 40, [target, source]);
       await target.flush();
       await assertSameState(target, source);
       await assertConsistent(target);

@@ -20,8 +20,8 @@ import {
   term,
 } from "../../lib/units.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
-import { erasuresIn, journalWithout, withoutCustomer } from "../../market/changes/erased-rows.ts";
-import { eventsIn } from "../../market/changes/event-changes.ts";
+import { eraseFromJournalRow, erasuresIn, withoutCustomer } from "../../market/changes/erased-rows.ts";
+import { orderEventsIn } from "../../market/changes/event-changes.ts";
 import { changesAsOf, returnsIn } from "../../market/changes/order-changes.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import {
@@ -31,19 +31,19 @@ import {
 } from "../../market/revenue/revenue-report.ts";
 import { RevenueSums } from "../../market/revenue/revenue-sums.ts";
 import {
+  buildChangesPage,
   type ChangesFilter,
   type ChangesPage,
-  changesPage,
   sourcesOfOrder,
 } from "../../market/state/changes-page.ts";
 import { findOrder, orderIndex } from "../../market/state/order-numbers.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import type { MarketState, RowChanges } from "../../market/state/state.ts";
-import { allTablesWith } from "../../market/state/state.ts";
+import { buildTableFields } from "../../market/state/state.ts";
 import { KeyedRows } from "../../market/tables/keyed-rows.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
-import { numberAt, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
+import { nextUnskippedNumber, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import type { Table } from "../../market/tables/table.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import type { Counters } from "../../market/values/counters.ts";
@@ -59,7 +59,7 @@ import type {
   Snapshot,
   Store,
 } from "./port.ts";
-import { recompute } from "./recompute.ts";
+import { recomputeStoreDigest } from "./recompute.ts";
 import {
   type AppendOnlyRows,
   type AppendOnlyTable,
@@ -79,10 +79,10 @@ export function openMemoryStore(): Store {
 }
 
 /** The rows that belong to a state: the orders numbered below `nextOrder`, and other rows up to `position`. */
-type Extent = Readonly<Record<"nextOrder" | "position", number>>;
+type StateExtent = Readonly<Record<"nextOrder" | "position", number>>;
 
 /** The rows of the append-only tables, ascending by number or position. */
-type Tables = { readonly [Table in AppendOnlyTable]: AppendOnlyRows[Table][] };
+type AppendOnlyTableRows = { readonly [Table in AppendOnlyTable]: AppendOnlyRows[Table][] };
 
 export class MemoryStore implements Store {
   #index: LogIndex = logIndex(0);
@@ -91,16 +91,16 @@ export class MemoryStore implements Store {
   #definition: MarketDefinition | undefined;
   #counters: Counters | undefined;
   readonly #tables = new Map(schema.tables.map((table) => [table.name, new KeyedRows(table)]));
-  readonly #rows: Tables = { orders: [], cancellations: [], journal: [], answers: [] };
-  readonly #cancelled = new Map<OrderNumber, CancellationRow>();
-  readonly #returns = new Map<OrderNumber, ReturnRow[]>();
+  readonly #rows: AppendOnlyTableRows = { orders: [], cancellations: [], journal: [], answers: [] };
+  readonly #cancellationsByOrder = new Map<OrderNumber, CancellationRow>();
+  readonly #returnsByOrder = new Map<OrderNumber, ReturnRow[]>();
   /**
    * The positions of each order's events. The events themselves are kept only in the journal, so that their texts have
    * to be erased in only one place.
    */
   readonly #eventPositions = new Map<OrderNumber, readonly Position[]>();
   /** The newest stored reply for each idempotency key. */
-  readonly #answers = new Map<string, StoredReply>();
+  readonly #repliesByKey = new Map<string, StoredReply>();
   readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
 
   get flushed(): LogIndex {
@@ -122,7 +122,7 @@ export class MemoryStore implements Store {
     readonly counters: Counters | undefined;
   } {
     const { orders, journal } = this.#rows;
-    return { orders, cancellations: this.#cancelled, journal, counters: this.#counters };
+    return { orders, cancellations: this.#cancellationsByOrder, journal, counters: this.#counters };
   }
 
   /** The stored rows of a table that a feature declares, for the simulator to inspect and modify. */
@@ -131,20 +131,20 @@ export class MemoryStore implements Store {
   }
 
   async load(): Promise<LoadedState> {
-    return { index: this.#index, term: this.#term, state: this.#state(), copying: this.#copying };
+    return { index: this.#index, term: this.#term, state: this.#currentState(), copying: this.#copying };
   }
 
-  #state(): MarketState | undefined {
+  #currentState(): MarketState | undefined {
     if (this.#definition === undefined || this.#counters === undefined) return undefined;
     return {
       definition: this.#definition,
-      ...allTablesWith(schema, (table) => this.rowsOf(table).values()),
-      sessionAnswers: this.#openAnswers(),
+      ...buildTableFields(schema, (table) => this.rowsOf(table).values()),
+      sessionAnswers: this.#allSessionReplies(),
       counters: this.#counters,
     };
   }
 
-  #openAnswers(): StoredReply[] {
+  #allSessionReplies(): StoredReply[] {
     return [...this.#sessionAnswers.values()].flatMap((answers) => [...answers.values()]);
   }
 
@@ -162,26 +162,26 @@ export class MemoryStore implements Store {
     }
     const { orders, cancellations } = this.#rows;
     for (const order of rows.orders) {
-      const next = numberAt(this.rowsOf(skippedOrdersTable).all(), nextOrderNumberOf(orders));
+      const next = nextUnskippedNumber(this.rowsOf(skippedOrdersTable).all(), nextOrderNumberOf(orders));
       assert(order.number === next, () => `order ${order.number} is not the next one`);
       orders.push(order);
     }
     for (const row of rows.cancellations) {
-      assert(!this.#cancelled.has(row.order), () => `order ${row.order} is cancelled twice`);
+      assert(!this.#cancellationsByOrder.has(row.order), () => `order ${row.order} is cancelled twice`);
       cancellations.push(row);
-      this.#cancelled.set(row.order, row);
+      this.#cancellationsByOrder.set(row.order, row);
     }
     this.#rows.journal.push(...rows.journal);
     this.#indexJournal(rows.journal);
-    erase(this.#rows, rows.journal);
-    for (const answer of rows.answers) this.#remember(answer);
+    applyErasures(this.#rows, rows.journal);
+    for (const answer of rows.answers) this.#storeReply(answer);
     for (const { session, sequence } of rows.forgotten) this.#sessionAnswers.get(session)?.delete(sequence);
   }
 
-  #remember(answer: StoredReply): void {
+  #storeReply(answer: StoredReply): void {
     if (answer.id.kind === "key") {
       this.#rows.answers.push(answer);
-      this.#answers.set(formatHash(answer.id.key), answer);
+      this.#repliesByKey.set(formatHash(answer.id.key), answer);
       return;
     }
     let answers = this.#sessionAnswers.get(answer.id.session);
@@ -198,26 +198,26 @@ export class MemoryStore implements Store {
 
   async order(number: OrderNumber): Promise<OrderState | undefined> {
     const order = findOrder(this.#rows.orders, number);
-    return order && this.#stateOf(order);
+    return order && this.#orderState(order);
   }
 
   #indexJournal(journal: readonly JournalRow[]): void {
     for (const row of returnsIn(journal))
-      this.#returns.set(row.order, [...(this.#returns.get(row.order) ?? []), row]);
-    for (const { order, position } of eventsIn(journal))
+      this.#returnsByOrder.set(row.order, [...(this.#returnsByOrder.get(row.order) ?? []), row]);
+    for (const { order, position } of orderEventsIn(journal))
       this.#eventPositions.set(order, [...(this.#eventPositions.get(order) ?? []), position]);
   }
 
-  #stateOf(order: OrderRow): OrderState {
-    const returns = this.#returns.get(order.number);
+  #orderState(order: OrderRow): OrderState {
+    const returns = this.#returnsByOrder.get(order.number);
     const { journal } = this.#rows;
     const events = this.#eventPositions.get(order.number)?.flatMap((at) => {
       const i = firstIndexWhere(0, journal.length, (each) => (journal[each] as JournalRow).position >= at);
-      return eventsIn(journal.slice(i, i + 1));
+      return orderEventsIn(journal.slice(i, i + 1));
     });
     return {
       order,
-      cancellation: this.#cancelled.get(order.number),
+      cancellation: this.#cancellationsByOrder.get(order.number),
       ...(returns && { returns }),
       ...(events && { events }),
     };
@@ -231,7 +231,7 @@ export class MemoryStore implements Store {
     for (let i = end - 1; i >= first; i--) {
       const order = present(orders[i], "an order");
       if (page.isFull || end - i > ordersScannedMax) return page.partial(order.number + 1);
-      if (matchesFilter(order, filter)) page.add(order, this.#stateOf(order));
+      if (matchesFilter(order, filter)) page.add(order, this.#orderState(order));
     }
     return page.complete();
   }
@@ -241,8 +241,8 @@ export class MemoryStore implements Store {
     const isNew = (row: { readonly position: Position }): boolean => row.position > filter.after;
     let steps = 0;
     const stateOf = (order: OrderNumber): OrderState =>
-      this.#stateOf(present(findOrder(orders, order), `order ${order}`));
-    return changesPage(
+      this.#orderState(present(findOrder(orders, order), `order ${order}`));
+    return buildChangesPage(
       schema,
       filter,
       filter.order !== undefined
@@ -263,7 +263,7 @@ export class MemoryStore implements Store {
     const { nextOrder = 0, position: at = position(0) } = this.#counters ?? {};
     const sums = new RevenueSums();
     for (const order of this.#rows.orders.filter(({ number }) => number < nextOrder))
-      sums.addState({ order, ...changesAsOf(this.#stateOf(order), at) });
+      sums.addOrderWithHistory({ order, ...changesAsOf(this.#orderState(order), at) });
     const report = new RevenueReportBuilder(bounds);
     report.add(sums);
     return report.finish(at, (id) => present(this.rowsOf(itemsTable).get(id), `item ${id}`).name);
@@ -278,7 +278,7 @@ export class MemoryStore implements Store {
   }
 
   async answers(keys: readonly Hash128[]): Promise<readonly (StoredReply | undefined)[]> {
-    return keys.map((key) => this.#answers.get(formatHash(key)));
+    return keys.map((key) => this.#repliesByKey.get(formatHash(key)));
   }
 
   /** The replies stored under idempotency keys after a position, in ascending order of position. */
@@ -287,9 +287,9 @@ export class MemoryStore implements Store {
   }
 
   async openSnapshot(): Promise<Snapshot> {
-    this.#refuseWithoutState();
+    this.#assertHasState();
     const { orders, cancellations, journal, answers } = this.#rows;
-    const tables: Tables = {
+    const tables: AppendOnlyTableRows = {
       orders: [...orders],
       cancellations: [...cancellations],
       journal: [...journal],
@@ -304,13 +304,13 @@ export class MemoryStore implements Store {
     return {
       index: this.#index,
       term: this.#term,
-      state: present(this.#state(), "the state"),
+      state: present(this.#currentState(), "the state"),
       rows: async (table, cursor, maxBytes) => range(table, cursor, maxBytes),
       close: async () => {},
     };
   }
 
-  #refuseWithoutState(): void {
+  #assertHasState(): void {
     if (this.#copying)
       throw new OperatingFailure("unavailable", "another replica's state is being copied into the store");
     if (this.#counters === undefined) throw new OperatingFailure("unavailable", "the store is empty");
@@ -318,7 +318,7 @@ export class MemoryStore implements Store {
 
   async beginCopy(): Promise<IncomingCopy> {
     this.#copying = true;
-    const own: Extent = this.#counters ?? { nextOrder: 0, position: 0 };
+    const own: StateExtent = this.#counters ?? { nextOrder: 0, position: 0 };
     const { orders, cancellations, journal, answers } = this.#rows;
     const after = (rows: readonly { readonly position: Position }[]): number =>
       Math.max(own.position, rows.at(-1)?.position ?? 0);
@@ -332,19 +332,19 @@ export class MemoryStore implements Store {
       get progress() {
         return progress();
       },
-      add: async (table, range) => this.#addCopied(table, range, progress()[table]),
+      add: async (table, range) => this.#addCopiedRows(table, range, progress()[table]),
       install: async (index, of, state) => this.#install(index, of, state, own),
     };
   }
 
-  #addCopied<Table extends AppendOnlyTable>(table: Table, range: Uint8Array, cursor: number): void {
+  #addCopiedRows<Table extends AppendOnlyTable>(table: Table, range: Uint8Array, cursor: number): void {
     const rows: AppendOnlyRows[Table][] = [];
     const cancelled = new Map<OrderNumber, CancellationRow>();
     try {
       readRange(table, range, cursor, (row) => {
         rows.push(row);
         if (!("order" in row)) return;
-        if (this.#cancelled.has(row.order) || cancelled.has(row.order))
+        if (this.#cancellationsByOrder.has(row.order) || cancelled.has(row.order))
           throw new DecodeError(`order ${row.order} is cancelled twice`);
         cancelled.set(row.order, row);
       });
@@ -354,23 +354,23 @@ export class MemoryStore implements Store {
     const own: AppendOnlyRows[Table][] = this.#rows[table];
     own.push(...rows);
     if (table === "journal") this.#indexJournal(rows as JournalRow[]);
-    for (const [order, row] of cancelled) this.#cancelled.set(order, row);
+    for (const [order, row] of cancelled) this.#cancellationsByOrder.set(order, row);
   }
 
-  #install(index: LogIndex, of: Term, state: MarketState, own: Extent): void {
+  #install(index: LogIndex, of: Term, state: MarketState, own: StateExtent): void {
     const { counters } = state;
     if (counters.position < own.position) throw copyRefusal("the state is older than the store's own");
     this.#removeBeyond(counters);
     if (nextOrderNumberOf(this.#rows.orders) < counters.nextOrder) throw copyRefusal("orders are missing");
     const copied = { orders: [...this.#rows.orders], journal: [...this.#rows.journal] };
-    erase(
+    applyErasures(
       copied,
       copied.journal.filter(({ position }) => position > own.position),
     );
     const { journal } = copied;
-    const orders = copied.orders.map((order) => this.#stateOf(order));
+    const orders = copied.orders.map((order) => this.#orderState(order));
     const answers = [...this.#rows.answers];
-    const { computed, stored } = recompute({ state, orders, journal, answers });
+    const { computed, stored } = recomputeStoreDigest({ state, orders, journal, answers });
     if (!equalHash(computed, stored)) {
       this.#removeBeyond(own);
       throw copyRefusal("the rows do not match the state hash");
@@ -386,27 +386,27 @@ export class MemoryStore implements Store {
     for (const table of schema.tables)
       this.#tables.set(table.name, new KeyedRows(table, rowsIn(state, table)));
     this.#sessionAnswers.clear();
-    this.#answers.clear();
+    this.#repliesByKey.clear();
     this.#rows.answers.length = 0;
-    for (const answer of [...answers, ...state.sessionAnswers]) this.#remember(answer);
+    for (const answer of [...answers, ...state.sessionAnswers]) this.#storeReply(answer);
   }
 
-  #removeBeyond({ nextOrder, position }: Extent): void {
+  #removeBeyond({ nextOrder, position }: StateExtent): void {
     const { orders, cancellations, journal, answers } = this.#rows;
     orders.length = orderIndex(orders, nextOrder);
     while ((cancellations.at(-1)?.position ?? 0) > position)
-      this.#cancelled.delete(present(cancellations.pop(), "a cancellation").order);
+      this.#cancellationsByOrder.delete(present(cancellations.pop(), "a cancellation").order);
     for (const rows of [journal, answers]) while ((rows.at(-1)?.position ?? 0) > position) rows.pop();
-    this.#returns.clear();
+    this.#returnsByOrder.clear();
     this.#eventPositions.clear();
     this.#indexJournal(journal);
   }
 
   async digest(): Promise<Digest> {
-    this.#refuseWithoutState();
-    return recompute({
-      state: present(this.#state(), "the state"),
-      orders: this.#rows.orders.map((order) => this.#stateOf(order)),
+    this.#assertHasState();
+    return recomputeStoreDigest({
+      state: present(this.#currentState(), "the state"),
+      orders: this.#rows.orders.map((order) => this.#orderState(order)),
       journal: this.#rows.journal,
       answers: this.#rows.answers,
     });
@@ -419,7 +419,10 @@ export class MemoryStore implements Store {
 const nextOrderNumberOf = (orders: readonly OrderRow[]): number => (orders.at(-1)?.number ?? -1) + 1;
 
 /** Erases customer data from `orders` and `journal`, for each erasure that the journal rows `newest` record. */
-function erase({ orders, journal }: Pick<Tables, "orders" | "journal">, newest: readonly JournalRow[]): void {
+function applyErasures(
+  { orders, journal }: Pick<AppendOnlyTableRows, "orders" | "journal">,
+  newest: readonly JournalRow[],
+): void {
   for (const erasure of erasuresIn(newest)) {
     for (const number of erasure.orders)
       orders[orderIndex(orders, number)] = withoutCustomer(
@@ -427,7 +430,7 @@ function erase({ orders, journal }: Pick<Tables, "orders" | "journal">, newest: 
       );
     for (const position of erasure.changes) {
       const index = journal.findIndex((row) => row.position === position);
-      journal[index] = journalWithout(
+      journal[index] = eraseFromJournalRow(
         schema,
         present(journal[index], `the journal at ${position}`),
         erasure.rows,

@@ -1,5 +1,5 @@
 /** Decides whether an order meets the conditions of a filter. A store's indexes only propose the orders to examine. */
-import { fulfillmentOf, orderUnits } from "../../market/changes/order-units.ts";
+import { fulfillmentStateOf, unitsByLine } from "../../market/changes/order-units.ts";
 import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import type { OrderHistory, OrderRow } from "../../market/tables/rows.ts";
@@ -32,7 +32,7 @@ export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
  */
 export function matchesHistory(history: OrderHistory, filter: OrderFilter): boolean {
   const { search, fulfillment, uses, shippingMissed } = filter;
-  const state = fulfillment && fulfillmentOf(history);
+  const state = fulfillment && fulfillmentStateOf(history);
   return (
     (fulfillment === undefined || (state !== undefined && fulfillment.includes(state))) &&
     (search === undefined || matchesSearch(history, search)) &&
@@ -59,7 +59,7 @@ function matchesSearch(history: OrderHistory, { text, items }: NonNullable<Order
 function isShippingMissed(history: OrderHistory, item: number): boolean {
   const { order, cancellation } = history;
   if (order.side === "sell" || cancellation !== undefined) return false;
-  const isKept = orderUnits(history).map((units) => units.unfulfilled.length + units.fulfilled.length > 0);
+  const isKept = unitsByLine(history).map((units) => units.unfulfilled.length + units.fulfilled.length > 0);
   return order.lines.some((line, i) => {
     const committed = order.details?.shipping?.find((each) => each.line === i)?.items ?? [];
     const parts = partsOf([line]).filter(({ id }) => line.id === item || id === item);
@@ -71,7 +71,7 @@ function isShippingMissed(history: OrderHistory, item: number): boolean {
  * Whether the filter needs nothing from an order's content, only its number and status. Orders can then be listed
  * without decoding them.
  */
-export function takesEveryOrder(filter: OrderFilter): boolean {
+export function needsNoOrderContent(filter: OrderFilter): boolean {
   const { item, uses, customer, reference, since, until, search, fulfillment } = filter;
   const conditions = [item, uses, customer, reference, since, until, search, fulfillment];
   return conditions.every((value) => value === undefined);

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { OrderRow } from "../../market/tables/rows.ts";
-import { OrdersPageBuilder, withBufferedChanges } from "./orders-page.ts";
+import { applyBufferedChangesToPage, OrdersPageBuilder } from "./orders-page.ts";
 
-const order = (number: number): OrderRow => ({
+const sampleOrder = (number: number): OrderRow => ({
   number: orderNumber(number),
   position: position(number + 3),
   side: "buy",
@@ -18,15 +18,15 @@ const order = (number: number): OrderRow => ({
 test("when a buffered cancellation or erasure removes an order from a page, the page gets a cursor for fetching more", () => {
   const filter = { limit: 3 };
   const builder = new OrdersPageBuilder(filter);
-  for (const number of [8, 7, 6]) builder.add(order(number), { cancellation: undefined });
+  for (const number of [8, 7, 6]) builder.add(sampleOrder(number), { cancellation: undefined });
   const page = builder.complete();
   const cancellation = { order: orderNumber(7), position: position(20), at: 1 };
   const changesOf = (isErased: boolean) => (number: number) =>
     number === 7 ? { cancellation, isErased, erasedChanges: new Set<never>() } : undefined;
-  const filled = withBufferedChanges(page, changesOf(false), { ...filter, status: "filled" });
+  const filled = applyBufferedChangesToPage(page, changesOf(false), { ...filter, status: "filled" });
   assert.deepEqual([filled.numbers, filled.next], [[8, 6], 6]);
-  const ofAnn = withBufferedChanges(page, changesOf(true), { ...filter, customer: "Ann" });
+  const ofAnn = applyBufferedChangesToPage(page, changesOf(true), { ...filter, customer: "Ann" });
   assert.deepEqual([ofAnn.numbers, ofAnn.next], [[8, 6], 6]);
-  const all = withBufferedChanges(page, changesOf(true), filter);
+  const all = applyBufferedChangesToPage(page, changesOf(true), filter);
   assert.deepEqual([all.numbers, all.next], [[8, 7, 6], undefined]);
 });

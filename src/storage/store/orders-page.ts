@@ -8,7 +8,7 @@ import type { OrderNumber, Position } from "../../lib/units.ts";
 import { withErasedEvents, withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { changesAsOf, withLaterChanges } from "../../market/changes/order-changes.ts";
 import type { OrderChanges, OrderRow, OrderState } from "../../market/tables/rows.ts";
-import { orderChanges, orderRow, orderStateRow } from "../../market/tables/rows.ts";
+import { orderChangesCodec, orderRow, orderStateRow } from "../../market/tables/rows.ts";
 import { matchesFilter, matchesHistory } from "./order-matches.ts";
 import type { OrderFilter, OrdersPage } from "./port.ts";
 
@@ -38,15 +38,15 @@ export class OrdersPageBuilder {
     if (!this.#hasStatus(order.number, visible) || !matchesHistory({ ...visible, order }, this.#filter))
       return;
     orderRow.write(this.#rows, order);
-    this.#end(order.number, visible);
+    this.#finishOrder(order.number, visible);
   }
 
   /** Adds an order that `orderRow.write` has already encoded. Of the filter's conditions, only `status` is checked. */
-  addWritten(number: OrderNumber, order: Uint8Array, changes: OrderChanges): void {
+  addEncoded(number: OrderNumber, order: Uint8Array, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#filter.asOf);
     if (!this.#hasStatus(number, visible)) return;
     this.#rows.raw(order);
-    this.#end(number, visible);
+    this.#finishOrder(number, visible);
   }
 
   #hasStatus(number: OrderNumber, { cancellation }: OrderChanges): boolean {
@@ -55,8 +55,8 @@ export class OrdersPageBuilder {
     return status === undefined || status === own || alsoCancelled?.has(number) === true;
   }
 
-  #end(number: OrderNumber, changes: OrderChanges): void {
-    orderChanges.write(this.#rows, changes);
+  #finishOrder(number: OrderNumber, changes: OrderChanges): void {
+    orderChangesCodec.write(this.#rows, changes);
     this.#numbers.push(number);
   }
 
@@ -80,9 +80,12 @@ export interface BufferedChanges extends OrderChanges {
   readonly erasedChanges: ReadonlySet<Position>;
 }
 
-export type FindChanges = (number: OrderNumber) => BufferedChanges | undefined;
+export type FindBufferedChanges = (number: OrderNumber) => BufferedChanges | undefined;
 
-export function withBufferedChangesOf(state: OrderState, changes: BufferedChanges | undefined): OrderState {
+export function applyBufferedChangesToOrder(
+  state: OrderState,
+  changes: BufferedChanges | undefined,
+): OrderState {
   if (changes === undefined) return state;
   const order = changes.isErased ? withoutCustomer(state.order) : state.order;
   return withErasedEvents(withLaterChanges({ ...state, order }, changes), changes.erasedChanges);
@@ -92,16 +95,16 @@ export function withBufferedChangesOf(state: OrderState, changes: BufferedChange
  * Applies the changes in the write buffer to a page of orders that was read from the database. Few pages are affected,
  * and only those are encoded again.
  */
-export function withBufferedChanges(
+export function applyBufferedChangesToPage(
   page: OrdersPage,
-  changesOf: FindChanges,
+  changesOf: FindBufferedChanges,
   filter: OrderFilter,
 ): OrdersPage {
   if (!page.numbers.some((number) => changesOf(number) !== undefined)) return page;
   const builder = new OrdersPageBuilder({ ...filter, limit: page.numbers.length });
   const reader = new ByteReader(page.rows);
   for (const number of page.numbers) {
-    const state = withBufferedChangesOf(orderStateRow.read(reader), changesOf(number));
+    const state = applyBufferedChangesToOrder(orderStateRow.read(reader), changesOf(number));
     if (matchesFilter(state.order, filter)) builder.add(state.order, state);
   }
   // If a buffered change made an order stop matching, set `next`, so that the caller knows that more orders may match.

@@ -18,7 +18,7 @@ import { hashOfRows, reservedUnits } from "../../market/state/state-checks.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import type { ItemRow, OrderState } from "../../market/tables/rows.ts";
 import { cancellationHash, orderHash } from "../../market/tables/rows.ts";
-import { numberAt, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
+import { nextUnskippedNumber, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import { UnitSums } from "../../market/tables/unit-sums.ts";
 import type { Digest } from "./port.ts";
@@ -40,9 +40,9 @@ const problemsMax = 20;
  * Units per item, summed over orders and holds. A cancelled order's units went back into stock, so they count only
  * towards `volume`.
  */
-type Totals = Readonly<Record<"bought" | "sold" | "volume" | "held" | "committed", UnitSums>>;
+type UnitTotals = Readonly<Record<"bought" | "sold" | "volume" | "held" | "committed", UnitSums>>;
 
-export function recompute(rows: RowSource): Digest {
+export function recomputeStoreDigest(rows: RowSource): Digest {
   const problems: string[] = [];
   const report = (problem: string): void => {
     if (problems.length < problemsMax) problems.push(problem);
@@ -50,7 +50,7 @@ export function recompute(rows: RowSource): Digest {
   const { counters, items } = rows.state;
   const hash = new HashSum(hashOfRows(schema, rows.state));
   const held = reservedUnits(schema, rows.state);
-  const traded: Totals = {
+  const traded: UnitTotals = {
     bought: new UnitSums(),
     sold: new UnitSums(),
     volume: new UnitSums(),
@@ -65,11 +65,11 @@ export function recompute(rows: RowSource): Digest {
     const { order, cancellation } = state;
     hash.add(orderHash(order));
     if (cancellation !== undefined) hash.add(cancellationHash(cancellation));
-    const expected = numberAt(skipped, nextOrder);
+    const expected = nextUnskippedNumber(skipped, nextOrder);
     if (order.number !== expected) report(`found order ${order.number} instead of order ${expected}`);
     nextOrder = order.number + 1;
     orders++;
-    addOrder(state, traded, report);
+    addOrderToTotals(state, traded, report);
   }
   if (nextOrder !== counters.nextOrder) {
     report(`the next order number is ${counters.nextOrder}, but the last row is order ${nextOrder - 1}`);
@@ -77,7 +77,7 @@ export function recompute(rows: RowSource): Digest {
 
   const unknown = new Set([...traded.volume.ids, ...traded.bought.ids, ...held.ids]);
   for (const item of items) {
-    checkItem(item, traded, report);
+    checkItemStock(item, traded, report);
     unknown.delete(item.id);
     if (item.id >= counters.nextItem) {
       report(`item ${item.id} exists, but the next item's id is ${counters.nextItem}`);
@@ -96,7 +96,7 @@ export function recompute(rows: RowSource): Digest {
   return { position, stored, computed, orders, problems };
 }
 
-function addOrder(state: OrderState, traded: Totals, report: (problem: string) => void): void {
+function addOrderToTotals(state: OrderState, traded: UnitTotals, report: (problem: string) => void): void {
   const { order, cancellation } = state;
   traded.volume.add(order.lines);
   if (cancellation === undefined)
@@ -108,14 +108,14 @@ function addOrder(state: OrderState, traded: Totals, report: (problem: string) =
   }
 }
 
-function checkItem(item: ItemRow, traded: Totals, report: (problem: string) => void): void {
+function checkItemStock(item: ItemRow, traded: UnitTotals, report: (problem: string) => void): void {
   const { id } = item;
   const check = (
     stock: Pick<ItemRow, "quantity" | "held" | "committed" | "supplied">,
     location?: string,
   ): void => {
     const sumOf = (sums: UnitSums): number =>
-      location === undefined ? sums.total(id) : sums.at(id, location);
+      location === undefined ? sums.total(id) : sums.atLocation(id, location);
     const [bought, sold, held] = [sumOf(traded.bought), sumOf(traded.sold), sumOf(traded.held)];
     const what = location === undefined ? `item ${id}` : `item ${id} at ${location}`;
     if (stock.quantity < 0) report(`${what} is oversold: ${stock.quantity} units are left`);

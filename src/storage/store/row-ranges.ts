@@ -46,12 +46,12 @@ export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<Append
   cancellations: {
     ...cancellationRow,
     hash: cancellationHash,
-    advance: (cursor, { position }) => nextPosition("cancellation", cursor, position),
+    advance: (cursor, { position }) => checkPositionFollows("cancellation", cursor, position),
   },
   journal: {
     ...schema.journalRow,
     hash: schema.journalHash,
-    advance: (cursor, { position }) => nextPosition("row of the journal", cursor, position),
+    advance: (cursor, { position }) => checkPositionFollows("row of the journal", cursor, position),
   },
   answers: {
     ...schema.answer,
@@ -61,12 +61,12 @@ export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<Append
         throw new DecodeError(
           "found a front-end session's reply among the replies stored under idempotency keys",
         );
-      return nextPosition("answer", cursor, position);
+      return checkPositionFollows("answer", cursor, position);
     },
   },
 };
 
-function nextPosition(what: string, cursor: number, position: number): number {
+function checkPositionFollows(what: string, cursor: number, position: number): number {
   if (position > cursor) return position;
   throw new DecodeError(`the ${what} at position ${position} does not follow position ${cursor}`);
 }

@@ -9,7 +9,7 @@ import type { Command, CommandOf } from "../../app/schema.ts";
 import { apply, emptyMarket, latestRules, schema } from "../../app/schema.ts";
 import { holdsTable } from "../../features/holds/tables.ts";
 import { importRow } from "../../features/imports/import-rows.ts";
-import { partsTable } from "../../features/imports/tables.ts";
+import { stagedPartsTable } from "../../features/imports/tables.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { type Hash128, hash128 } from "../../lib/hash128.ts";
@@ -30,7 +30,7 @@ export interface SampleOptions {
   readonly erases?: boolean;
 }
 
-const stock = 1_000_000;
+const initialStock = 1_000_000;
 
 export const sampleDefinition: MarketDefinition = {
   name: "sample",
@@ -41,9 +41,9 @@ export const sampleDefinition: MarketDefinition = {
     name,
     ...(i % 2 === 0 && { topic: "toys", sku: `000${i}` }),
     priceMinor: 100 * (i + 1) + 99,
-    quantity: stock,
+    quantity: initialStock,
   })),
-  maxQuantity: 2 * stock,
+  maxQuantity: 2 * initialStock,
 };
 
 /** The idempotency key of the `n`th sample request that has one. */
@@ -90,7 +90,7 @@ export function* sampleEntries({
     const lines = Array.from({ length: random() < 0.2 ? between(1, 3) : 1 }, () => ({
       item: { kind: "id", id: itemId(between(1, sampleDefinition.items.length)) } as const,
       // Some orders exceed the stock, and are refused.
-      quantity: random() < 0.1 ? 3 * stock : between(1, 3),
+      quantity: random() < 0.1 ? 3 * initialStock : between(1, 3),
     }));
     return {
       kind: "place",
@@ -108,8 +108,8 @@ export function* sampleEntries({
    * second part follows the first.
    */
   const importCommands = (): Command[] => {
-    const { parts } = indexOf(market, partsTable);
-    if (indexOf(market, partsTable).isAccepted) return [{ kind: "apply-import" }];
+    const { parts } = indexOf(market, stagedPartsTable);
+    if (indexOf(market, stagedPartsTable).isAccepted) return [{ kind: "apply-import" }];
     if (ownRandom() < 0.5 || !market.rules.keepsJournal) return [];
     const id: RequestId = { kind: "client", key: sampleKey(-1_000_000 - market.position), earlier: [] };
     const [first] = parts;
@@ -149,7 +149,7 @@ export function* sampleEntries({
         hold: sampleKey(-1 - market.position),
         ticks: between(1, 9),
         ticksMax: 9,
-        unitsMax: stock,
+        unitsMax: initialStock,
       });
     }
     if (held[0] !== undefined && random() < 0.3)
@@ -200,7 +200,7 @@ export const sampleRows = (seed = 2): Iterator<RowChanges, never> =>
   sampleEntries({ seed, ordersPerEntry: 8 });
 
 /** Appends the next sample entries to every store, at the log indexes `from + 1` to `to`. */
-export function appendRange(
+export function appendEntryRange(
   entries: Iterator<RowChanges, never>,
   from: number,
   to: number,

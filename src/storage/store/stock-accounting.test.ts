@@ -15,27 +15,41 @@ import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { StockMovement } from "../../market/items/item-stock.ts";
 import { marketState } from "../../market/state/market.ts";
 import { encodeState, readState } from "../../market/state/state-codec.ts";
-import { recompute } from "./recompute.ts";
+import { recomputeStoreDigest } from "./recompute.ts";
 
-const stocks = [
+const stocksByLocation = [
   { location: "north", quantity: 25 },
   { location: "south", quantity: 40 },
 ];
-const rope = { item: { kind: "name", name: "Rope" }, units: 2 } as const;
+const ropeComponent = { item: { kind: "name", name: "Rope" }, units: 2 } as const;
 
 const definition: MarketDefinition = {
   ...goods,
   maxQuantity: 10_000,
   locations: ["north", "south", "damaged"].map((name) => ({ name, sells: name !== "damaged" })),
   items: [
-    { name: "Lamp", sku: "7", priceMinor: 5, quantity: 3, stocks, product: { name: "Air" } },
-    { name: "Rope", sku: "0042", priceMinor: 1, quantity: 4, stocks },
-    { name: "Äpfel", priceMinor: 3, quantity: 0, hasNoStock: true, uses: [rope], product: { name: "Air" } },
-    { name: "Unknown", priceMinor: 9, quantity: 2, stocks, uses: [rope] },
+    {
+      name: "Lamp",
+      sku: "7",
+      priceMinor: 5,
+      quantity: 3,
+      stocks: stocksByLocation,
+      product: { name: "Air" },
+    },
+    { name: "Rope", sku: "0042", priceMinor: 1, quantity: 4, stocks: stocksByLocation },
+    {
+      name: "Äpfel",
+      priceMinor: 3,
+      quantity: 0,
+      hasNoStock: true,
+      uses: [ropeComponent],
+      product: { name: "Air" },
+    },
+    { name: "Unknown", priceMinor: 9, quantity: 2, stocks: stocksByLocation, uses: [ropeComponent] },
   ],
 };
 
-const kinds = Object.entries(generators).filter(
+const commandGenerators = Object.entries(generators).filter(
   ([kind]) => !/webhook|key|access|session|acknowledge/.test(kind),
 );
 
@@ -43,12 +57,12 @@ const kinds = Object.entries(generators).filter(
  * The command generators, with holds and confirmations three times as likely as the others, because a confirmation
  * succeeds only if it names an active hold.
  */
-const weighted = kinds.flatMap(([kind, arbitrary]) =>
+const weightedGenerators = commandGenerators.flatMap(([kind, arbitrary]) =>
   Array.from({ length: /^(confirm-)?hold$/.test(kind) ? 3 : 1 }, () => arbitrary),
 );
 
 /** Makes a command likely to succeed, with a new request id, small quantities and no price limits. */
-function likely(command: Command, sequence: number): Command {
+function makeLikelyToSucceed(command: Command, sequence: number): Command {
   const lines = "lines" in command && {
     lines: command.lines.map(({ limitMinor: _, ...line }: { quantity: number; limitMinor?: number }) => ({
       ...line,
@@ -58,7 +72,7 @@ function likely(command: Command, sequence: number): Command {
   return { ...command, ...lines, ...("id" in command && { id: inSession(sequence) }) } as Command;
 }
 
-function net(movements: readonly StockMovement[]): readonly string[] {
+function netMovements(movements: readonly StockMovement[]): readonly string[] {
   const sums = Array.from(
     Map.groupBy(movements, ({ id, location }) => `${id} ${location}`),
     ([key, own]) => {
@@ -69,7 +83,7 @@ function net(movements: readonly StockMovement[]): readonly string[] {
   return sums.filter((line) => !line.endsWith(": 0,0,0,0,0")).sort();
 }
 
-function throughBytes(shop: Shop): Shop {
+function cloneThroughEncoding(shop: Shop): Shop {
   const writer = new ByteWriter();
   for (const part of encodeState(schema, marketState(shop.market), 1_000)) writer.raw(part);
   return new Shop(restoreMarket(readState(schema, new ByteReader(writer.finish()))), shop);
@@ -77,15 +91,15 @@ function throughBytes(shop: Shop): Shop {
 
 test("over random commands, stock adds up at every location, and the change feed reports every stock movement", () => {
   const done = new Set<string>();
-  const commands = fc.array(fc.oneof(...weighted), {
+  const commands = fc.array(fc.oneof(...weightedGenerators), {
     minLength: 120,
     maxLength: 120,
   });
   fc.assert(
     fc.property(commands, (drawn) => {
       const shop = openShop(definition);
-      let copy = throughBytes(shop);
-      for (const [sequence, command] of drawn.map(likely).entries()) {
+      let copy = cloneThroughEncoding(shop);
+      for (const [sequence, command] of drawn.map(makeLikelyToSucceed).entries()) {
         const {
           replies: [reply],
           rows,
@@ -103,15 +117,15 @@ test("over random commands, stock adds up at every location, and the change feed
             orderCancelled.movements({ kind: "order-cancelled", ...shop.orderState(order) }),
           ),
         ];
-        assert.deepEqual(net(shown), net(movements), command.kind);
-        if (sequence % 20 === 0) copy = throughBytes(shop);
+        assert.deepEqual(netMovements(shown), netMovements(movements), command.kind);
+        if (sequence % 20 === 0) copy = cloneThroughEncoding(shop);
       }
       const orders = shop.orders.map(({ number }) => shop.orderState(number));
-      const { problems } = recompute({
+      const { problems } = recomputeStoreDigest({
         state: marketState(shop.market),
         orders,
         journal: shop.journal,
-        answers: shop.keyAnswers,
+        answers: shop.repliesByKey,
       });
       assert.deepEqual(problems, []);
     }),

@@ -3,7 +3,7 @@ import { type TestContext, test } from "node:test";
 import { connect } from "./connection.ts";
 
 /** Waits one turn of the event loop, so that all pending promise callbacks run. */
-const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const flushPromises = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Mocks the page's stream requests. Each stream sends what the test writes, and never ends by itself. */
 function mockStreams(t: TestContext): readonly ReadableStreamDefaultController<Uint8Array>[] {
@@ -25,18 +25,18 @@ test("the console reconnects when its stream is silent for 25 seconds, and count
   const streams = mockStreams(t);
   const states: string[] = [];
   void connect({}, { frames: () => undefined, changed: (state) => states.push(state) });
-  await settle();
+  await flushPromises();
   for (let i = 0; i < 4; i++) {
     t.mock.timers.tick(10_000);
     streams[0]?.enqueue(new TextEncoder().encode("\n"));
-    await settle();
+    await flushPromises();
   }
   assert.deepEqual(states, ["live"]);
   t.mock.timers.tick(25_000);
-  await settle();
+  await flushPromises();
   assert.deepEqual(states, ["live", "lost"]);
   t.mock.timers.tick(1_000);
-  await settle();
+  await flushPromises();
   assert.deepEqual(states, ["live", "lost", "live"]);
   assert.equal(streams.length, 2);
 });

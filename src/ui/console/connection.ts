@@ -10,9 +10,9 @@ const reconnectDelayMs = 1_000;
 /** The server sends a heartbeat (an empty line) every 10 s. After this much silence, the page reconnects. */
 const silenceTimeoutMs = 25_000;
 
-const parse = (line: string): readonly Frame[] => (line === "" ? [] : [JSON.parse(line) as Frame]);
+const parseFrameLine = (line: string): readonly Frame[] => (line === "" ? [] : [JSON.parse(line) as Frame]);
 
-async function receive(
+async function readFrameStream(
   headers: HeadersInit,
   events: ConnectionEvents,
   signal: AbortSignal,
@@ -33,7 +33,7 @@ async function receive(
     heard();
     const lines = (rest + value).split("\n");
     rest = lines.pop() ?? "";
-    const frames = lines.flatMap(parse);
+    const frames = lines.flatMap(parseFrameLine);
     if (frames.length > 0) events.frames(frames);
   }
 }
@@ -47,7 +47,7 @@ export async function connect(headers: HeadersInit, events: ConnectionEvents): P
       clearTimeout(timer);
       timer = setTimeout(giveUp, silenceTimeoutMs);
     };
-    const next = await receive(headers, events, silence.signal, heard).catch(() => "again" as const);
+    const next = await readFrameStream(headers, events, silence.signal, heard).catch(() => "again" as const);
     clearTimeout(timer);
     if (next === "stop") return;
     events.changed("lost");

@@ -1,35 +1,35 @@
 /** The browser entry point of the console. It connects to the console's server, and re-renders on every update. */
 import { render } from "preact";
-import { emptyView, reduce } from "../model/view-state.ts";
-import { marketApi } from "../office/market-requests.ts";
-import { startAtTop } from "../shared/frame.tsx";
+import { applyFrame, emptyViewState } from "../model/view-state.ts";
+import { createMarketApi } from "../office/market-requests.ts";
+import { resetScrollAndFocus } from "../shared/page-layout.tsx";
 import { connect } from "./connection.ts";
 import { App, type AppProps } from "./screens/app.tsx";
 import { serverActions } from "./server-actions.ts";
 
 const token = location.hash.slice(1);
 const headers = { authorization: `Bearer ${token}` };
-const api = marketApi("/api/market/-/", token);
+const api = createMarketApi("/api/market/-/", token);
 
-let state = emptyView;
+let state = emptyViewState;
 let connection: AppProps["connection"] = "lost";
-let isDue = false;
+let isRenderScheduled = false;
 
-function go(path: string): void {
+function navigateTo(path: string): void {
   // Keep the URL fragment, so that a reloaded or copied URL still contains the access token.
   history.pushState(null, "", `${path}${location.hash}`);
-  draw();
-  startAtTop();
+  scheduleRender();
+  resetScrollAndFocus();
 }
 
-const actions = serverActions(headers, go);
+const actions = serverActions(headers, navigateTo);
 
-function draw(): void {
-  if (isDue) return;
-  isDue = true;
+function scheduleRender(): void {
+  if (isRenderScheduled) return;
+  isRenderScheduled = true;
   // Render at most once per animation frame, however many updates arrive. A hidden tab renders nothing.
   requestAnimationFrame(() => {
-    isDue = false;
+    isRenderScheduled = false;
     const path = location.pathname + location.search;
     render(
       <App state={state} actions={actions} api={api} path={path} connection={connection} />,
@@ -38,23 +38,23 @@ function draw(): void {
   });
 }
 
-addEventListener("popstate", draw);
+addEventListener("popstate", scheduleRender);
 // Handle clicks on internal links here, so that switching screens does not reload the page.
 document.body.addEventListener("click", (event) => {
   const link = (event.target as Element).closest("a");
   if (link === null || link.hash !== location.hash || event.ctrlKey || event.metaKey || event.shiftKey)
     return;
   event.preventDefault();
-  go(link.pathname + link.search);
+  navigateTo(link.pathname + link.search);
 });
-draw();
+scheduleRender();
 void connect(headers, {
   frames: (frames) => {
-    state = frames.reduce(reduce, state);
-    draw();
+    state = frames.reduce(applyFrame, state);
+    scheduleRender();
   },
   changed: (now) => {
     connection = now;
-    draw();
+    scheduleRender();
   },
 });

@@ -1,8 +1,8 @@
 /** The browser entry point of a saved recording of a market's history. The data is embedded in the same HTML file. */
 import { render } from "preact";
 import type { Recording } from "../model/recording.ts";
-import { emptyView } from "../model/view-state.ts";
-import type { Actions } from "../shared/actions.ts";
+import { emptyViewState } from "../model/view-state.ts";
+import type { ConsoleActions } from "../shared/actions.ts";
 import { Replay } from "./screens/replay-screen.tsx";
 
 const recording = JSON.parse(document.getElementById("recording")?.textContent ?? "{}") as Recording;
@@ -10,7 +10,7 @@ const recording = JSON.parse(document.getElementById("recording")?.textContent ?
 /** A recording is read-only, so every action is rejected. */
 const rejectAction = (): Promise<never> =>
   Promise.reject(new Error("This action is not available, because a recording is read-only."));
-const actions: Actions = {
+const actions: ConsoleActions = {
   go: () => undefined,
   fault: rejectAction,
   market: rejectAction,
@@ -25,7 +25,7 @@ render(
     </header>
     <main>
       <h1>Recording</h1>
-      <Replay recording={recording} state={emptyView} actions={actions} />
+      <Replay recording={recording} state={emptyViewState} actions={actions} />
     </main>
   </div>,
   document.body,

@@ -1,11 +1,11 @@
-/** Implements the console screens' `Actions` by sending HTTP requests to the console's server. */
-import type { Actions } from "../shared/actions.ts";
+/** Implements the console screens' `ConsoleActions` by sending HTTP requests to the console's server. */
+import type { ConsoleActions } from "../shared/actions.ts";
 
 const simulationWarning = `Simulated buyers place REAL orders in this market. They take its stock, count as its revenue, and reach its webhooks.
 
 Continue only if this market is for practice.`;
 
-async function messageOf(response: Response): Promise<string> {
+async function readErrorMessage(response: Response): Promise<string> {
   try {
     return ((await response.json()) as { error: { message: string } }).error.message;
   } catch {
@@ -13,12 +13,15 @@ async function messageOf(response: Response): Promise<string> {
   }
 }
 
-export function serverActions(headers: Readonly<Record<string, string>>, go: Actions["go"]): Actions {
+export function serverActions(
+  headers: Readonly<Record<string, string>>,
+  go: ConsoleActions["go"],
+): ConsoleActions {
   let isConfirmed = false;
-  const ask: Actions["ask"] = async (path, body) => {
+  const ask: ConsoleActions["ask"] = async (path, body) => {
     const sent = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
     const response = await fetch(`/api/${path}`, { headers, ...sent });
-    if (!response.ok) throw new Error(await messageOf(response));
+    if (!response.ok) throw new Error(await readErrorMessage(response));
     return await response.json();
   };
   return {

@@ -24,7 +24,8 @@ export interface Section {
 }
 
 /** Resolves the relative link `target` in the page at path `from`. */
-export const linkedPath = (from: string, target: string): string => posix.join(posix.dirname(from), target);
+export const resolveLinkPath = (from: string, target: string): string =>
+  posix.join(posix.dirname(from), target);
 
 /**
  * Parses the table of contents. Each second-level heading starts a section, and each table row that begins with a link
@@ -39,7 +40,7 @@ export function parseContents(markdown: string): readonly Section[] {
       const link = cell?.tokens[0] as MarkedToken | undefined;
       if (link?.type === "link")
         sections.at(-1)?.entries.push({
-          path: linkedPath(contentsPath, link.href),
+          path: resolveLinkPath(contentsPath, link.href),
           title: link.text,
           topics: about?.text,
         });

@@ -17,26 +17,28 @@ export const hashSource = (text: string): string => `'sha256-${hash("sha256", te
  */
 export const pagePolicy = `default-src 'none'; style-src ${hashSource(style)}; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`;
 
-export function link(target: string, text: string, isCurrent = false): string {
+export function renderLink(target: string, text: string, isCurrent = false): string {
   return `<a href="${escapeHtml(target)}"${isCurrent ? ' aria-current="page"' : ""}>${escapeHtml(text)}</a>`;
 }
 
-const areas = { "Back office": "office/", Manual: "docs/README.md", API: "openapi.html" } as const;
+const topBarLinks = { "Back office": "office/", Manual: "docs/README.md", API: "openapi.html" } as const;
 
-interface Framed {
+interface FrameOptions {
   readonly title: string;
   /**
    * The relative URL from this page to the start page, such as `../`. Links are relative, so that they work behind a
    * proxy that adds a path prefix.
    */
   readonly root: string;
-  readonly area?: keyof typeof areas;
+  readonly area?: keyof typeof topBarLinks;
   /** The page's HTML content: a `main` element, optionally preceded by a `nav`. */
   readonly body: string;
 }
 
-export function frame({ title, root, area, body }: Framed): string {
-  const tabs = Object.entries(areas).map(([name, path]) => link(root + path, name, name === area));
+export function frame({ title, root, area, body }: FrameOptions): string {
+  const tabs = Object.entries(topBarLinks).map(([name, path]) =>
+    renderLink(root + path, name, name === area),
+  );
   return `<!doctype html>
 <html lang="en">
 <head>

@@ -7,24 +7,24 @@ import { shareWorld, worldFor } from "../../processes/frontend/testing/fake-worl
 import { createHtmlPages } from "./html-pages.ts";
 
 /** The start of the `Accept` header that Firefox and Chrome send. */
-const accept = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
+const browserAcceptHeader = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
 const world = shareWorld();
 
 const { pageAt } = createHtmlPages(async () => ({ sections: [], pages: new Map() }));
 
-const open = (path: string, method = "GET") =>
-  fetch(new URL(path, world.url), { method, headers: { accept } });
+const fetchAsBrowser = (path: string, method = "GET") =>
+  fetch(new URL(path, world.url), { method, headers: { accept: browserAcceptHeader } });
 
 test("a browser gets a start page that lists the running processes, and all its links work", async () => {
-  const first = await open("/");
+  const first = await fetchAsBrowser("/");
   assert.match(await first.text(), /The market “stocks” runs here/);
   const seen = new Set(["/"]);
   const broken: string[] = [];
   const sections = new Set<string>();
   const linked = new Set<string>();
   for (const path of seen) {
-    const reply = await open(path);
+    const reply = await fetchAsBrowser(path);
     if (reply.status !== 200) broken.push(path);
     // Skip the API reference too: a script generates its content in the browser.
     if (!reply.headers.get("content-type")?.startsWith("text/html") || path === "/openapi.html") continue;
@@ -49,9 +49,9 @@ test("a browser gets a start page that lists the running processes, and all its 
 });
 
 test("the start page's links also work from /api/, and files of the program that are not in the manual get 404", async () => {
-  const page = await (await open("/api/")).text();
+  const page = await (await fetchAsBrowser("/api/")).text();
   const [, target = ""] = / href="([^"]*\/stocks)"/.exec(page) ?? [];
-  assert.equal((await open(new URL(target, new URL("/api/", world.url)).pathname)).status, 200);
+  assert.equal((await fetchAsBrowser(new URL(target, new URL("/api/", world.url)).pathname)).status, 200);
   for (const path of [
     "/biome.json",
     "/package.json",
@@ -59,12 +59,12 @@ test("the start page's links also work from /api/, and files of the program that
     "/docs/../package.json",
     "/src/cli/main.ts",
   ])
-    assert.equal((await open(path)).status, 404, path);
+    assert.equal((await fetchAsBrowser(path)).status, 404, path);
 });
 
 test("the start page and the manual's pages contain no scripts, and load no external resources", async () => {
   for (const path of ["/", "/api/", "/docs/client.md", "/README.md"]) {
-    const reply = await open(path);
+    const reply = await fetchAsBrowser(path);
     const page = await reply.text();
     const policy = reply.headers.get("content-security-policy") ?? "";
     const style = /<style>(.*?)<\/style>/s.exec(page)?.[1] ?? "";
@@ -76,13 +76,13 @@ test("the start page and the manual's pages contain no scripts, and load no exte
 });
 
 test("every kind of page has a search box, and all queries get the same search page, which searches in the browser", async () => {
-  const reply = await open("/search.html");
+  const reply = await fetchAsBrowser("/search.html");
   assert.match(reply.headers.get("content-security-policy") ?? "", /; script-src( 'sha256-\S+')+$/);
   const results = await reply.text();
   for (const path of ["/", "/api/", "/docs/design/caches.md", "/api/-/openapi.html", "/search.html"]) {
-    const page = await open(path);
+    const page = await fetchAsBrowser(path);
     const [, action] = /<form role="search" action="([^"]+)"/.exec(await page.text()) ?? [];
-    const found = await open(new URL(`${action}?q=<b>${path}`, page.url).href);
+    const found = await fetchAsBrowser(new URL(`${action}?q=<b>${path}`, page.url).href);
     assert.ok((await found.text()) === results, path);
   }
 });
@@ -116,14 +116,14 @@ test("clients other than browsers get 404 for HTML pages, and every client gets 
     "/docs/..%2fREADME.md",
     "/src/main.ts",
   ]) {
-    assert.equal((await open(path)).status, 404, path);
+    assert.equal((await fetchAsBrowser(path)).status, 404, path);
   }
-  assert.equal((await open("/", "POST")).status, 404);
-  assert.equal((await open("/", "HEAD")).status, 200);
+  assert.equal((await fetchAsBrowser("/", "POST")).status, 404);
+  assert.equal((await fetchAsBrowser("/", "HEAD")).status, 200);
 });
 
 test("a manual page embeds its image, and its sidebar shows the table of contents with the current section open", async () => {
-  const page = await (await open("/docs/run-a-sale.md")).text();
+  const page = await (await fetchAsBrowser("/docs/run-a-sale.md")).text();
   assert.match(page, /<h1 id="run-a-sale">Run a sale<\/h1>.*<img src="data:image\/png;base64,iVBOR/s);
   const [, side = ""] = /<div class="wide">(.*?)<\/div>/s.exec(page) ?? [];
   assert.deepEqual(
@@ -159,13 +159,13 @@ test("every CSS variable of the manual has the same value as in the console's st
 test("without an API key, a shop shows its manual but not its processes, and a private market answers 401", async (t) => {
   const closed = (access: "shop" | "private") => worldFor(t, { config: { access, run: 1 } });
   const [shop, hidden] = await Promise.all([closed("shop"), closed("private")]);
-  const start = await (await open(shop.url)).text();
+  const start = await (await fetchAsBrowser(shop.url)).text();
   assert.match(start, /A market runs here.*href="office\/"/s);
   assert.doesNotMatch(start, /Processes|“stocks”/);
   for (const path of ["/docs/client.md", "/search.html?q=key"])
-    assert.equal((await open(shop.url + path)).status, 200, path);
+    assert.equal((await fetchAsBrowser(shop.url + path)).status, 200, path);
   for (const path of ["/", "/docs/client.md", "/search.html?q=key"])
-    assert.equal((await open(hidden.url + path)).status, 401, path);
+    assert.equal((await fetchAsBrowser(hidden.url + path)).status, 401, path);
 });
 
 test("the old URL of a moved manual page redirects to the page that now has its content", async () => {
@@ -173,8 +173,8 @@ test("the old URL of a moved manual page redirects to the page that now has its 
     ["/HACKING.md", /id="add-a-feature"/],
     ["/docs/design/code-layers.md", /id="the-source-tree"/],
   ] as const) {
-    const old = await open(path);
+    const old = await fetchAsBrowser(path);
     const [, target = ""] = /"refresh" content="0; url=([^"]+)"/.exec(await old.text()) ?? [];
-    assert.match(await (await open(new URL(target, old.url).href)).text(), heading);
+    assert.match(await (await fetchAsBrowser(new URL(target, old.url).href)).text(), heading);
   }
 });

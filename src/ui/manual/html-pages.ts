@@ -9,7 +9,7 @@ import { moduleUrl } from "../../lib/module-url.ts";
 import { startThread } from "../../lib/threads/start-thread.ts";
 import type { ClusterStatus, ProcessHost } from "../../protocol/process.ts";
 import type { Section } from "./contents.ts";
-import { frame, link, pagePolicy } from "./frame.ts";
+import { frame, pagePolicy, renderLink } from "./frame.ts";
 import type { Manual } from "./render-manual.ts";
 
 export interface Page {
@@ -31,9 +31,9 @@ const movedPages: ReadonlyMap<string, string> = new Map([
   ["/docs/design/code-layers.md", "../../ARCHITECTURE.md#the-source-tree"],
 ]);
 
-function movedPage(target: string): Page {
+function renderRedirectPage(target: string): Page {
   const html = `<!doctype html><html lang="en"><title>Moved · Bazaar</title>
-<meta http-equiv="refresh" content="0; url=${target}"><p>This page has ${link(target, "moved")}.</p></html>`;
+<meta http-equiv="refresh" content="0; url=${target}"><p>This page has ${renderLink(target, "moved")}.</p></html>`;
   return { html, policy: pagePolicy };
 }
 
@@ -74,17 +74,17 @@ export function createHtmlPages(render = renderInThread): HtmlPages {
           () => [],
         );
         // The server treats `/api/` as `/api`, but a browser resolves relative links differently for the two.
-        return { html: await startPage(market, sections, path === "/" ? "" : "/"), policy: pagePolicy };
+        return { html: await renderStartPage(market, sections, path === "/" ? "" : "/"), policy: pagePolicy };
       }
       const target = movedPages.get(path);
-      if (target !== undefined) return movedPage(target);
+      if (target !== undefined) return renderRedirectPage(target);
       return /\.\w+$/.test(path) ? (await manual()).pages.get(path.slice(1)) : undefined;
     },
     referencePage,
   };
 }
 
-function describeProcesses(cluster: ClusterStatus | undefined): string {
+function renderProcessTable(cluster: ClusterStatus | undefined): string {
   if (cluster === undefined)
     return "<p>The supervisor does not answer, so the other processes are not known.</p>";
   const rows = cluster.processes.map(({ name, role, life }) => {
@@ -94,20 +94,20 @@ function describeProcesses(cluster: ClusterStatus | undefined): string {
   return `<table>\n<tr><th>Process</th><th>Role</th><th>State</th></tr>\n${rows.join("")}</table>`;
 }
 
-async function startPage(
+async function renderStartPage(
   { supervisor, resource }: ShownMarket,
   sections: readonly Section[],
   root: string,
 ): Promise<string> {
   const cluster = await supervisor?.cluster().catch(() => undefined);
   const market = cluster === undefined ? "A market" : `The market “${escapeHtml(cluster.market)}”`;
-  const to = (path: string, text: string): string => link(root + path, text);
+  const to = (path: string, text: string): string => renderLink(root + path, text);
   const lists = sections.map(({ title, entries }) => {
     const items = entries.map(({ path, title }) => `<li>${to(path, title)}</li>\n`);
     return `<section><h3>${escapeHtml(title)}</h3><ul>\n${items.join("")}</ul></section>\n`;
   });
   const processes = `<section class="card"><h2>Processes</h2>
-${describeProcesses(cluster)}
+${renderProcessTable(cluster)}
 <p>${to("metrics", "Metrics")} of all processes</p></section>`;
   const body = `<main id="_main" class="start">
 <h1>Bazaar</h1>

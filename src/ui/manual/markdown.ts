@@ -17,7 +17,7 @@ export interface Article {
 }
 
 /** Resolves the relative links and pictures of a page. */
-export interface Surroundings {
+export interface LinkResolver {
   /**
    * Whether a link's target is a page of the manual. Links to other files, such as sources, are rendered as plain text,
    * because those files are not served.
@@ -27,7 +27,7 @@ export interface Surroundings {
   picture(target: string): string | undefined;
 }
 
-function anchorOf(heading: string): string {
+function headingAnchor(heading: string): string {
   return heading
     .toLowerCase()
     .replace(/[^\p{L}\p{N}\s_-]/gu, "")
@@ -68,25 +68,31 @@ function renderTable({ header, rows }: Tokens.Table, parser: Parser): string {
 <tbody>${body.join("")}</tbody></table></div>\n`;
 }
 
-const characters: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', "#39": "'" };
+const charactersByEntity: Readonly<Record<string, string>> = {
+  amp: "&",
+  lt: "<",
+  gt: ">",
+  quot: '"',
+  "#39": "'",
+};
 
-function plainText(html: string): string {
+function htmlToPlainText(html: string): string {
   return html
     .replace(/<\/t[dh]>/g, " ")
     .replace(/<[^>]*>/g, "")
-    .replace(/&(#?\w+);/g, (entity, name: string) => characters[name] ?? entity)
+    .replace(/&(#?\w+);/g, (entity, name: string) => charactersByEntity[name] ?? entity)
     .replace(/\s+/g, " ")
     .trim();
 }
 
-export function renderMarkdown(markdown: string, { isPage, picture }: Surroundings): Article {
+export function renderMarkdown(markdown: string, { isPage, picture }: LinkResolver): Article {
   const headings: Heading[] = [];
   const uses = new Map<string, number>();
   // A method that returns `false` leaves the token to Marked's own renderer.
   const renderer: RendererObject = {
     heading({ tokens, depth }) {
       const text = this.parser.parseInline(tokens, this.parser.textRenderer);
-      const plain = anchorOf(text);
+      const plain = headingAnchor(text);
       const earlier = uses.get(plain) ?? 0;
       uses.set(plain, earlier + 1);
       const anchor = earlier === 0 ? plain : `${plain}-${earlier}`;
@@ -114,6 +120,6 @@ export function renderMarkdown(markdown: string, { isPage, picture }: Surroundin
     },
   };
   const html = new Marked({ renderer }).parse(markdown, { async: false });
-  const [, ...texts] = html.split(/<h\d .*?<\/h\d>/s).map(plainText);
+  const [, ...texts] = html.split(/<h\d .*?<\/h\d>/s).map(htmlToPlainText);
   return { html, headings, texts };
 }

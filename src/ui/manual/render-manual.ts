@@ -4,11 +4,11 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { escapeHtml } from "../../lib/escape-html.ts";
-import { contentsPath, type Entry, linkedPath, parseContents, type Section } from "./contents.ts";
-import { frame, link, pagePolicy } from "./frame.ts";
+import { contentsPath, type Entry, parseContents, resolveLinkPath, type Section } from "./contents.ts";
+import { frame, pagePolicy, renderLink } from "./frame.ts";
 import { type Heading, renderMarkdown } from "./markdown.ts";
 import type { Passage } from "./search.ts";
-import { searchPage } from "./search-page.ts";
+import { renderSearchPage } from "./search-page.ts";
 
 export interface Manual {
   readonly sections: readonly Section[];
@@ -33,18 +33,18 @@ function readMarkdown(folder: URL, { path, title }: Entry): string {
 /**
  * Renders the sidebar: links to all pages, grouped by section, with the current page's headings listed under its link.
  */
-function navigation(
+function renderSidebar(
   sections: readonly Section[],
   current: string,
   root: string,
   headings: readonly Heading[],
 ): string {
   const own = headings.flatMap(({ depth, anchor, text }) =>
-    depth === 2 ? `<li>${link(`#${anchor}`, text)}</li>` : [],
+    depth === 2 ? `<li>${renderLink(`#${anchor}`, text)}</li>` : [],
   );
   const item = ({ path, title }: Entry): string => {
     const inner = path === current && own.length > 0 ? `<ul>${own.join("")}</ul>` : "";
-    return `<li>${link(root + path, title, path === current)}${inner}</li>\n`;
+    return `<li>${renderLink(root + path, title, path === current)}${inner}</li>\n`;
   };
   const groups = sections.map(({ title, entries }) => {
     const open = entries.some(({ path }) => path === current) ? " open" : "";
@@ -58,11 +58,11 @@ function navigation(
 }
 
 /** Renders the links to the previous and next page in the current page's section. */
-function neighbours(sections: readonly Section[], current: string, root: string): string {
+function renderPreviousNextLinks(sections: readonly Section[], current: string, root: string): string {
   const { entries = [] } = sections.find(({ entries }) => entries.some(({ path }) => path === current)) ?? {};
   const place = entries.findIndex(({ path }) => path === current);
   const to = (label: string, entry: Entry | undefined): string =>
-    `<span>${entry === undefined ? "" : `${label}: ${link(root + entry.path, entry.title)}`}</span>`;
+    `<span>${entry === undefined ? "" : `${label}: ${renderLink(root + entry.path, entry.title)}`}</span>`;
   return place === -1
     ? ""
     : `<footer>${to("Previous", entries[place - 1])}${to("Next", entries[place + 1])}</footer>`;
@@ -85,8 +85,8 @@ export function renderManual(folder: URL): Manual {
     const { path, title, topics = "" } = entry;
     const root = "../".repeat(path.split("/").length - 1);
     const { html, headings, texts } = renderMarkdown(readMarkdown(folder, entry), {
-      isPage: (target) => all.some((other) => other.path === linkedPath(path, target)),
-      picture: (target) => readPicture(folder, linkedPath(path, target)),
+      isPage: (target) => all.some((other) => other.path === resolveLinkPath(path, target)),
+      picture: (target) => readPicture(folder, resolveLinkPath(path, target)),
     });
     for (const [i, { anchor, text: heading }] of headings.entries())
       passages.push({
@@ -96,14 +96,14 @@ export function renderManual(folder: URL): Manual {
         heading,
         text: texts[i] ?? "",
       });
-    const main = `<main id="_main" class="card">\n${html}${neighbours(sections, path, root)}</main>`;
-    const body = `${navigation(sections, path, root, headings)}\n${main}`;
+    const main = `<main id="_main" class="card">\n${html}${renderPreviousNextLinks(sections, path, root)}</main>`;
+    const body = `${renderSidebar(sections, path, root, headings)}\n${main}`;
     return frame({ title: `${title} · Bazaar`, root, area: "Manual", body });
   };
   const encoder = new TextEncoder();
   const pages = new Map(
     all.map((entry) => [entry.path, { html: encoder.encode(render(entry)), policy: pagePolicy }]),
   );
-  const { html, policy } = searchPage(passages);
+  const { html, policy } = renderSearchPage(passages);
   return { sections, pages: pages.set("search.html", { html: encoder.encode(html), policy }) };
 }

@@ -7,7 +7,7 @@ import { frame, hashSource, pagePolicy } from "./frame.ts";
 import { createSearch, type Passage } from "./search.ts";
 
 /** Returns the page with its `Content-Security-Policy`, which allows only the page's own scripts. */
-export function searchPage(passages: readonly Passage[]): { html: string; policy: string } {
+export function renderSearchPage(passages: readonly Passage[]): { html: string; policy: string } {
   const read = (path: string, base: string): string => readFileSync(new URL(path, base), "utf8");
   const library = import.meta.resolve("minisearch");
   // Escape "<", because the manual's text may contain `</script>`.

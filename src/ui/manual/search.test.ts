@@ -5,9 +5,9 @@ import { runInNewContext } from "node:vm";
 import { programFolder } from "../../lib/module-url.ts";
 import { renderManual } from "./render-manual.ts";
 import type { Hit } from "./search.ts";
-import { searchPage } from "./search-page.ts";
+import { renderSearchPage } from "./search-page.ts";
 
-function searchOf(html: string): (query: string) => Hit[] {
+function loadSearchFunction(html: string): (query: string) => Hit[] {
   const scripts = Array.from(html.matchAll(/<script>(.*?)<\/script>/gs), ([, code]) => code);
   const search = runInNewContext(`${scripts.join("\n")}\nsearch`) as (query: string) => Hit[];
   return (query) => structuredClone(search(query));
@@ -15,7 +15,7 @@ function searchOf(html: string): (query: string) => Hit[] {
 
 const { pages } = renderManual(programFolder);
 const htmlAt = (path: string): string => new TextDecoder().decode(pages.get(path)?.html);
-const search = searchOf(htmlAt("search.html"));
+const search = loadSearchFunction(htmlAt("search.html"));
 
 test('searching the manual for a common term, such as "refund", ranks a heading of the matching guide first', () => {
   for (const [query, expected] of Object.entries({
@@ -64,6 +64,8 @@ test("a search returns at most 30 results, cuts off a very long query, and finds
 
 test("a \"</script>\" in the manual's text does not break the search page's script", () => {
   const text = "Write <!-- </script><script> for refunds.";
-  const small = searchOf(searchPage([{ id: "a.md#b", page: "A", topics: "", heading: "B", text }]).html);
+  const small = loadSearchFunction(
+    renderSearchPage([{ id: "a.md#b", page: "A", topics: "", heading: "B", text }]).html,
+  );
   assert.deepEqual(small("REFUND")[0]?.excerpt, ["Write <!-- </script><script> for ", "refunds", "."]);
 });

@@ -24,10 +24,11 @@ function lossAdvice(advice: string, isAcknowledged = false): Pick<ArchiveNote, "
         advice: "This is acknowledged, and is shown until the archive deletes that period.",
         severity: "notice",
       }
-    : { advice: acknowledgeAdvice(advice) };
+    : { advice: withAcknowledgeAdvice(advice) };
 }
 
-const acknowledgeAdvice = (advice: string): string => `${advice} Then run \`bazaar archive acknowledge\`.`;
+const withAcknowledgeAdvice = (advice: string): string =>
+  `${advice} Then run \`bazaar archive acknowledge\`.`;
 
 /**
  * Describes which data is missing from the archive. `lagMs` measures only pending writes, so it describes the loss only
@@ -50,7 +51,7 @@ function lagText({ isRestorable, lagMs, problem }: ArchiveStatus): string {
   return isRestorable ? `${(lagMs / 1_000).toFixed(1)} s behind` : "not examined yet";
 }
 
-function notesOf(name: string, status: ArchiveStatus): ArchiveNote[] {
+function archiveNotes(name: string, status: ArchiveStatus): ArchiveNote[] {
   const { lagMs, problem, isRestorable, damaged, gaps = [], warnings = [], acknowledged } = status;
   const notes: ArchiveNote[] = gaps.map(({ fromMs, toMs }) => ({
     title: `${name} has a gap`,
@@ -66,7 +67,7 @@ function notesOf(name: string, status: ArchiveStatus): ArchiveNote[] {
     notes.push({
       title: `${name} ${title}`,
       meaning,
-      advice: acknowledgeAdvice(advice),
+      advice: withAcknowledgeAdvice(advice),
     });
   if (damaged !== undefined) {
     notes.push({
@@ -128,6 +129,6 @@ export function archiveStatus({ processes, leader }: ClusterStatus): {
         fullCopyAtMs === undefined ? "no full copy known yet" : `full copy of ${isoTime(fullCopyAtMs)}`;
       return `archive${of}: ${location}, ${lagText(status)}, ${copy}`;
     }),
-    notes: archives.flatMap(({ of, status }) => notesOf(`The archive${of}`, status)),
+    notes: archives.flatMap(({ of, status }) => archiveNotes(`The archive${of}`, status)),
   };
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { niceMax, pathOf } from "./chart.ts";
+import { niceMax, svgLinePath } from "./chart.ts";
 import type { Sample } from "./frames.ts";
 
 const sample = (at: number, ordersPerSecond: number | null): Sample => {
@@ -16,7 +16,7 @@ test("a missing measurement is drawn as a gap in the line, not as zero", () => {
     sample(8_000, 0),
     sample(9_000, 5),
   ];
-  const path = pathOf(samples, (each) => each.ordersPerSecond, 10, { from: 0, to: 10_000 });
+  const path = svgLinePath(samples, (each) => each.ordersPerSecond, 10, { from: 0, to: 10_000 });
   assert.equal(path, "M0.0,50.0h0.1L100.0,0.0M300.0,0.0h0.1M800.0,100.0h0.1L900.0,50.0");
 });
 

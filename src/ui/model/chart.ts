@@ -1,14 +1,14 @@
 /** The geometry of a chart over time: its scale, its lines, and the events that it marks. */
-import type { Sample, ShownEvent } from "./frames.ts";
-import { failureKinds } from "./recording.ts";
+import type { FormattedEvent, Sample } from "./frames.ts";
+import { failureEventKinds } from "./recording.ts";
 
-export interface Window {
+export interface TimeWindow {
   /** Unix milliseconds. */
   readonly from: number;
   readonly to: number;
 }
 
-export interface Mark {
+export interface ChartMark {
   readonly at: number;
   readonly kind: "fault" | "end" | "leader";
   readonly text: string;
@@ -23,10 +23,10 @@ const faultEndKinds = new Set([
 ]);
 
 /** Selects the events to mark on a chart: faults, ends of faults, and new leaders. */
-export function marksOf(events: readonly ShownEvent[]): readonly Mark[] {
-  return events.flatMap(({ at, kind, tone, process, text }): Mark[] => {
+export function chartMarks(events: readonly FormattedEvent[]): readonly ChartMark[] {
+  return events.flatMap(({ at, kind, tone, process, text }): ChartMark[] => {
     const mark = { at, text: `${process} ${text}` };
-    if (failureKinds.has(kind)) return [{ ...mark, kind: "fault" }];
+    if (failureEventKinds.has(kind)) return [{ ...mark, kind: "fault" }];
     if (faultEndKinds.has(kind)) return [{ ...mark, kind: "end" }];
     return kind === "state-changed" && tone === "good" ? [{ ...mark, kind: "leader" }] : [];
   });
@@ -35,10 +35,10 @@ export function marksOf(events: readonly ShownEvent[]): readonly Mark[] {
 export const width = 1_000;
 export const height = 100;
 /** Two samples are not joined by a line if they are more than this many sampling periods apart. */
-const gapPeriods = 2.5;
+const joinedGapPeriodsMax = 2.5;
 export const secondMs = 1_000;
 
-export const xOf = (at: number, { from, to }: Window): number => ((at - from) * width) / (to - from);
+export const timeToX = (at: number, { from, to }: TimeWindow): number => ((at - from) * width) / (to - from);
 
 /** Rounds up to 1, 2 or 5 times a power of ten, for use as the top of the y axis. */
 export function niceMax(value: number): number {
@@ -47,14 +47,14 @@ export function niceMax(value: number): number {
   return factor * power;
 }
 
-export type Value = (sample: Sample) => number | null;
+export type SampleValueGetter = (sample: Sample) => number | null;
 
 /** Builds the SVG path of a chart's line. The line is interrupted wherever samples are missing. */
-export function pathOf(
+export function svgLinePath(
   samples: readonly Sample[],
-  value: Value,
+  value: SampleValueGetter,
   max: number,
-  window: Window,
+  window: TimeWindow,
   everyMs: number = secondMs,
 ): string {
   let path = "";
@@ -65,8 +65,8 @@ export function pathOf(
       lastAt = Number.NEGATIVE_INFINITY;
       continue;
     }
-    const isJoined = sample.at - lastAt <= gapPeriods * everyMs;
-    const point = `${xOf(sample.at, window).toFixed(1)},${(height - (y * height) / max).toFixed(1)}`;
+    const isJoined = sample.at - lastAt <= joinedGapPeriodsMax * everyMs;
+    const point = `${timeToX(sample.at, window).toFixed(1)},${(height - (y * height) / max).toFixed(1)}`;
     // `h0.1` draws a tiny dash, so that an isolated sample is still visible.
     path += isJoined ? `L${point}` : `M${point}h0.1`;
     lastAt = sample.at;
@@ -76,4 +76,6 @@ export function pathOf(
 
 /** The latest sample up to time `at` (plus half a period). Undefined if `at` falls in a gap between samples. */
 export const sampleAt = (samples: readonly Sample[], at: number, everyMs: number): Sample | undefined =>
-  samples.findLast((sample) => sample.at <= at + everyMs / 2 && sample.at > at - gapPeriods * everyMs);
+  samples.findLast(
+    (sample) => sample.at <= at + everyMs / 2 && sample.at > at - joinedGapPeriodsMax * everyMs,
+  );

@@ -2,9 +2,9 @@
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { ProcessRow } from "./majority.ts";
 
-type Changes = Readonly<Record<string, Partial<ProcessRow>>>;
+type OverridesByProcess = Readonly<Record<string, Partial<ProcessRow>>>;
 
-function row(role: ProcessRow["role"], id: number, changes: Changes): ProcessRow {
+function makeProcessRow(role: ProcessRow["role"], id: number, changes: OverridesByProcess): ProcessRow {
   const name = `${role}-${id}`;
   const state = role === "order" ? { position: 100, state: id === 3 ? "leader" : "follower" } : {};
   const own = {
@@ -25,11 +25,14 @@ function row(role: ProcessRow["role"], id: number, changes: Changes): ProcessRow
  * A healthy cluster: three replicas (order-3 leads), a catalog and a front-end. `changes` overrides fields by process
  * name.
  */
-export function clusterOf(changes: Changes = {}, others: Partial<ClusterStatus> = {}): ClusterStatus {
-  const replicas = [1, 2, 3].map((id) => row("order", id, changes));
+export function makeClusterStatus(
+  changes: OverridesByProcess = {},
+  others: Partial<ClusterStatus> = {},
+): ClusterStatus {
+  const replicas = [1, 2, 3].map((id) => makeProcessRow("order", id, changes));
   return {
     ...{ market: "stocks", resource: "stocks", engine: "embedded", leader: "order-3", term: 4 },
-    processes: [...replicas, row("catalog", 1, changes), row("frontend", 1, changes)],
+    processes: [...replicas, makeProcessRow("catalog", 1, changes), makeProcessRow("frontend", 1, changes)],
     ...others,
   };
 }

@@ -13,7 +13,7 @@ export type FaultRequest =
   /** End every fault: heal links, resume and start processes. */
   | { readonly verb: "heal-all" };
 
-function subcommandsOf(request: FaultRequest): readonly string[] {
+function faultSubcommands(request: FaultRequest): readonly string[] {
   switch (request.verb) {
     case "kill":
       return [`kill ${request.name}${request.stayDown ? " --stay-down" : ""}`];
@@ -37,11 +37,13 @@ function subcommandsOf(request: FaultRequest): readonly string[] {
 }
 
 /** Formats a fault as shell commands. `command` is the command-line template, and `data` is the data directory. */
-export function commandLines(
+export function faultCommandLines(
   request: FaultRequest,
   { command, data }: { readonly command: string; readonly data: string },
 ): readonly string[] {
-  const lines = subcommandsOf(request).map((subcommand) => command.replace("SUBCOMMAND", () => subcommand));
+  const lines = faultSubcommands(request).map((subcommand) =>
+    command.replace("SUBCOMMAND", () => subcommand),
+  );
   if (request.verb !== "lose-disk") return lines;
   const [kill = "", start = ""] = lines;
   return [kill, `rm -r ${data}/${request.name}`, start];

@@ -5,7 +5,7 @@
 import type { ClusterStatus } from "../../protocol/process.ts";
 
 /** A timeline event, formatted as `bazaar watch` prints it. */
-export interface ShownEvent {
+export interface FormattedEvent {
   /** Unix milliseconds, with a fraction. */
   readonly at: number;
   readonly process: string;
@@ -29,7 +29,7 @@ export interface Sample {
 }
 
 /** What the console may change. The server enforces it; the page only shows it. */
-export interface Rights {
+export interface ConsolePermissions {
   /** Whether the console may place orders and change items. */
   readonly control: boolean;
   /** Whether the console may inject faults and run simulated shoppers. */
@@ -81,10 +81,10 @@ export interface TimedOrder {
 }
 
 /** Facts about the market that do not change while the console runs. */
-export interface MarketFacts {
+export interface StaticMarketInfo {
   /** The path of the market's items in the API, such as `stocks`. */
   readonly resource: string;
-  readonly rights: Rights;
+  readonly rights: ConsolePermissions;
   /** All topics by which the timeline's events can be filtered. */
   readonly topics: readonly string[];
   /** A template for Bazaar's command line, in which `SUBCOMMAND` stands for the subcommand and its arguments. */
@@ -97,9 +97,9 @@ export interface MarketFacts {
 
 export type Frame =
   /** `market` is the market's name. */
-  | ({ readonly kind: "market"; readonly at: number; readonly market: string } & MarketFacts)
+  | ({ readonly kind: "market"; readonly at: number; readonly market: string } & StaticMarketInfo)
   | { readonly kind: "status"; readonly at: number; readonly cluster: ClusterStatus }
-  | { readonly kind: "events"; readonly at: number; readonly events: readonly ShownEvent[] }
+  | { readonly kind: "events"; readonly at: number; readonly events: readonly FormattedEvent[] }
   | { readonly kind: "sample"; readonly at: number; readonly sample: Sample }
   | { readonly kind: "promises"; readonly at: number; readonly promises: readonly PromiseVerdict[] }
   | { readonly kind: "shoppers"; readonly at: number; readonly shoppers: ShopperState }

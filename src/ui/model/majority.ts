@@ -22,19 +22,19 @@ const isWorking = ({ life, state, silent, diskFull, diskHangsMs }: ProcessRow): 
   life === "ready" && state !== "recovering" && !silent && !diskFull && diskHangsMs === undefined;
 
 /** Resolves a process name, or a group name such as `followers`, to the names of the matching processes. */
-export function processesNamed(name: string, { processes, leader }: ClusterStatus): readonly string[] {
+export function resolveProcessNames(name: string, { processes, leader }: ClusterStatus): readonly string[] {
   return processes.filter((row) => matchesProcessName(name, row, leader)).map((row) => row.name);
 }
 
 /** Whether the replicas store the log themselves (embedded Raft), so that orders need a majority of the replicas. */
-export const keepsLog = ({ engine }: ClusterStatus): boolean => engine === "embedded";
+export const usesEmbeddedLog = ({ engine }: ClusterStatus): boolean => engine === "embedded";
 
 export function quorumStatusOf(cluster: ClusterStatus): QuorumStatus {
   const { processes, links } = cluster;
   const voters = processes.filter(isVoter);
   const working = voters.filter(isWorking);
   // One replica is enough: an external log (etcd, PostgreSQL) has its own quorum, and the course engine uses none.
-  if (!keepsLog(cluster))
+  if (!usesEmbeddedLog(cluster))
     return { replicas: voters.length, connected: working.length, needed: 1, spare: working.length - 1 };
   const isCut = (a: string, b: string): boolean =>
     links?.cuts.some(({ from, to }) => (from === a && to === b) || (from === b && to === a)) ?? false;
@@ -51,7 +51,7 @@ function clusterAfterFault(cluster: ClusterStatus, request: FaultRequest): Clust
     case "kill":
     case "pause":
     case "lose-disk": {
-      const hit = new Set(processesNamed(request.name, cluster));
+      const hit = new Set(resolveProcessNames(request.name, cluster));
       const life = request.verb === "pause" ? "paused" : "down";
       return {
         ...cluster,
@@ -59,7 +59,7 @@ function clusterAfterFault(cluster: ClusterStatus, request: FaultRequest): Clust
       };
     }
     case "cut": {
-      const [as, bs] = [processesNamed(request.a, cluster), processesNamed(request.b, cluster)];
+      const [as, bs] = [resolveProcessNames(request.a, cluster), resolveProcessNames(request.b, cluster)];
       const cuts = as.flatMap((from) => bs.filter((to) => to !== from).map((to) => ({ from, to })));
       const { cuts: before = [], slows = [] } = cluster.links ?? {};
       return { ...cluster, links: { cuts: [...before, ...cuts], slows } };
@@ -79,14 +79,14 @@ const spareReplicasText = (spare: number): string => {
 };
 
 /** What this fault would do to orders, as a sentence. */
-export function consequenceOf(cluster: ClusterStatus, request: FaultRequest): string {
+export function describeFaultEffect(cluster: ClusterStatus, request: FaultRequest): string {
   if (request.verb === "slow")
     return "Orders continue. They get slower if a majority needs the slow process.";
   if (cluster.engine === "course")
     return "Nothing is safe: the published protocol can lose and duplicate orders when its leader fails.";
   const then = clusterAfterFault(cluster, request);
   const { spare } = quorumStatusOf(then);
-  const left = keepsLog(cluster) ? "majority" : "order replica";
+  const left = usesEmbeddedLog(cluster) ? "majority" : "order replica";
   if (spare < 0) return `Orders stop until this is healed: no ${left} is left. Nothing is lost.`;
   const isLost = (row: ProcessRow): boolean => row.life !== "ready";
   const frontends = then.processes.filter(({ role }) => role === "frontend");
@@ -94,9 +94,10 @@ export function consequenceOf(cluster: ClusterStatus, request: FaultRequest): st
     return "Clients cannot connect until a front-end is back. Nothing is lost.";
   const leader = then.processes.find(({ name }) => name === cluster.leader);
   const isLeaderCut = then.links?.cuts.some(({ from, to }) => from === leader?.name || to === leader?.name);
-  const pauses = leader !== undefined && (isLost(leader) || (keepsLog(cluster) && isLeaderCut === true));
+  const pauses =
+    leader !== undefined && (isLost(leader) || (usesEmbeddedLog(cluster) && isLeaderCut === true));
   const orders = pauses
-    ? `Orders pause for about ${keepsLog(cluster) ? "a second" : "two seconds"}, until another replica leads, and continue`
+    ? `Orders pause for about ${usesEmbeddedLog(cluster) ? "a second" : "two seconds"}, until another replica leads, and continue`
     : "Orders continue";
   return `${orders}; ${spareReplicasText(spare)}.`;
 }

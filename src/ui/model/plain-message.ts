@@ -7,20 +7,20 @@ export interface ApiError {
   readonly message: string;
 }
 
-const unknownOutcome = "It is not known whether this was done. Try again: it will not be done twice.";
-export const keyRefused =
+const unknownOutcomeMessage = "It is not known whether this was done. Try again: it will not be done twice.";
+export const keyRefusedMessage =
   "The market does not accept this key. Check that it is complete, and was not revoked.";
 const busyMessage = "The market does not answer at the moment. Try again in a few seconds.";
 
 const messagesByReason: Readonly<Record<string, string>> = {
   unavailable: busyMessage,
   "too-many-requests": busyMessage,
-  "outcome-unknown": unknownOutcome,
-  internal: unknownOutcome,
+  "outcome-unknown": unknownOutcomeMessage,
+  internal: unknownOutcomeMessage,
   "import-unknown":
     "It is not known whether the file was imported. Choose it again: the preview shows what is still to do.",
-  unauthorized: keyRefused,
-  "invalid-token": keyRefused,
+  unauthorized: keyRefusedMessage,
+  "invalid-token": keyRefusedMessage,
   "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",
   "stock-changed": "The stock has changed since you opened this dialog. Close it, and count again.",
 };
@@ -28,7 +28,7 @@ const messagesByReason: Readonly<Record<string, string>> = {
 /** Matches text that names a route, a parameter, a header, a flag or a command. */
 const technicalAdvicePattern = /`|[?&]\w+=|\b(GET|POST|PATCH|DELETE) \/|Idempotency-Key|(^|\s)--[a-z]/;
 
-const fieldNames: Readonly<Record<string, string>> = {
+const formLabelsByField: Readonly<Record<string, string>> = {
   availableFrom: "“On sale from”",
   availableUntil: "“On sale until”",
   maxPerOrder: "“Most units in one order”",
@@ -43,7 +43,7 @@ const withFormLabels = (message: string): string =>
     .replace("say --similar same", "choose “are the same item” above")
     .replace("say --similar new", "choose “are new items” above")
     .replace('"restock": false', "“Write the units off”")
-    .replace(/\b[a-z]+[A-Z][A-Za-z]+\b/g, (name) => fieldNames[name] ?? name)
+    .replace(/\b[a-z]+[A-Z][A-Za-z]+\b/g, (name) => formLabelsByField[name] ?? name)
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString());
 
 export function plainMessage({ reason = "", message }: ApiError): string {

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterOf } from "./cluster.test-support.ts";
-import { problemsOf } from "./problems.ts";
+import { makeClusterStatus } from "./cluster.test-support.ts";
+import { findProblems } from "./problems.ts";
 
-const titles = (cluster: Parameters<typeof problemsOf>[0]): readonly string[] =>
-  problemsOf(cluster).map(({ title }) => title);
+const problemTitles = (cluster: Parameters<typeof findProblems>[0]): readonly string[] =>
+  findProblems(cluster).map(({ title }) => title);
 
 test("a healthy cluster has no problems", () => {
-  assert.deepEqual(problemsOf(clusterOf()), []);
+  assert.deepEqual(findProblems(makeClusterStatus()), []);
 });
 
 test("when the majority is lost, the status says that acknowledged orders are safe only if every replica reported an intact log", () => {
   const majority = (row: object) =>
-    problemsOf(clusterOf({ "order-1": row, "order-2": row }, { leader: null }))[0];
+    findProblems(makeClusterStatus({ "order-1": row, "order-2": row }, { leader: null }))[0];
   assert.match(majority({ life: "paused" })?.meaning ?? "", /are safe/);
   for (const row of [{ life: "failed", state: undefined }, { state: "recovering" }])
     assert.match(majority(row)?.meaning ?? "", /continue once 2 do\.$/);
@@ -22,7 +22,9 @@ test("when the majority is lost, the status says that acknowledged orders are sa
 test("the status says how many seconds an archive lacks only if the archive is known to be restorable", () => {
   const meaningOf = (status: object): string => {
     const archive = { location: "/archive", lagMs: 0, ...status };
-    return problemsOf(clusterOf({ [`${clusterOf().leader}`]: { archive } }))[0]?.meaning ?? "";
+    return (
+      findProblems(makeClusterStatus({ [`${makeClusterStatus().leader}`]: { archive } }))[0]?.meaning ?? ""
+    );
   };
   assert.match(meaningOf({ problem: "403" }), /What can be restored from it is unknown\./);
   assert.match(meaningOf({ problem: "403", isRestorable: false }), /nothing can be restored/);
@@ -36,7 +38,7 @@ test("the status says how many seconds an archive lacks only if the archive is k
 test("paused sales are reported as a warning by default, or as a notice if the leader marks them so", () => {
   const note = { feature: "sales", title: "", meaning: "", advice: "" };
   const paused = [note, { ...note, severity: "notice" }] as const;
-  const problems = problemsOf(clusterOf({ [`${clusterOf().leader}`]: { paused } }));
+  const problems = findProblems(makeClusterStatus({ [`${makeClusterStatus().leader}`]: { paused } }));
   assert.deepEqual(
     problems.map(({ severity }) => severity),
     ["warning", "notice"],
@@ -44,7 +46,7 @@ test("paused sales are reported as a warning by default, or as a notice if the l
 });
 
 test("paused processes, cut links and slow links are each reported as a problem, and a pause comes with the resume command", () => {
-  const [problem] = problemsOf(clusterOf({ "order-1": { life: "paused" } }));
+  const [problem] = findProblems(makeClusterStatus({ "order-1": { life: "paused" } }));
   assert.equal(problem?.title, "order-1 is paused");
   assert.deepEqual(problem.remedy?.request, { verb: "resume", name: "order-1" });
   const links = {
@@ -55,7 +57,7 @@ test("paused processes, cut links and slow links are each reported as a problem,
     ],
     slows: [{ name: "order-2", delayMs: 50, loss: 0 }],
   };
-  assert.deepEqual(titles(clusterOf({}, { links })), [
+  assert.deepEqual(problemTitles(makeClusterStatus({}, { links })), [
     "order-1 and order-2 are cut off from each other",
     "order-3 cannot send to order-1",
     "The links of order-2 are slow",
@@ -63,11 +65,11 @@ test("paused processes, cut links and slow links are each reported as a problem,
 });
 
 test("problems that affect clients are listed first, and self-resolving problems last", () => {
-  const cluster = clusterOf(
+  const cluster = makeClusterStatus(
     { "order-1": { life: "starting" }, "order-2": { life: "down" }, "order-3": { state: "follower" } },
     { leader: null },
   );
-  assert.deepEqual(titles(cluster), [
+  assert.deepEqual(problemTitles(cluster), [
     "Orders wait: there is no majority",
     "order-2 is down",
     "order-1 is starting",
@@ -75,27 +77,33 @@ test("problems that affect clients are listed first, and self-resolving problems
 });
 
 test("a host that does not answer is a problem, although none of its processes is listed", () => {
-  assert.deepEqual(titles(clusterOf({}, { engine: "etcd", silentHosts: ["b"] })), [
+  assert.deepEqual(problemTitles(makeClusterStatus({}, { engine: "etcd", silentHosts: ["b"] })), [
     "The host b does not answer",
   ]);
 });
 
 test("with PostgreSQL as the log, losing two of three replicas is not reported as a lost majority", () => {
   const changes = { "order-1": { life: "down" }, "order-2": { life: "down" } } as const;
-  assert.deepEqual(titles(clusterOf(changes, { engine: "postgres" })), [
+  assert.deepEqual(problemTitles(makeClusterStatus(changes, { engine: "postgres" })), [
     "order-1 is down",
     "order-2 is down",
   ]);
   const all = { ...changes, "order-3": { life: "down" } } as const;
-  const [first] = titles(clusterOf(all, { engine: "postgres", leader: null }));
+  const [first] = problemTitles(makeClusterStatus(all, { engine: "postgres", leader: null }));
   assert.equal(first, "Orders wait: no order replica works");
-  assert.match(titles(clusterOf({}, { engine: "course" })).join(), /^This market runs .* unsafe$/);
+  assert.match(
+    problemTitles(makeClusterStatus({}, { engine: "course" })).join(),
+    /^This market runs .* unsafe$/,
+  );
 });
 
 test("the same warning from several front-ends is listed only once", () => {
   const warnings = ["The market is open. Anybody can order. Close it."];
-  const cluster = clusterOf({ "frontend-1": { warnings }, "catalog-1": { role: "frontend", warnings } });
-  assert.deepEqual(problemsOf(cluster), [
+  const cluster = makeClusterStatus({
+    "frontend-1": { warnings },
+    "catalog-1": { role: "frontend", warnings },
+  });
+  assert.deepEqual(findProblems(cluster), [
     {
       topic: "access",
       severity: "warning",

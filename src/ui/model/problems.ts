@@ -4,9 +4,9 @@ import type { ClusterStatus } from "../../protocol/process.ts";
 import { accessStatus } from "./access-status.ts";
 import { archiveStatus } from "./archive-status.ts";
 import type { FaultRequest } from "./faults.ts";
-import { keepsLog, type ProcessRow, quorumStatusOf } from "./majority.ts";
+import { type ProcessRow, quorumStatusOf, usesEmbeddedLog } from "./majority.ts";
 
-export const topics = [
+export const problemTopics = [
   "processes",
   "access",
   "tls",
@@ -18,11 +18,11 @@ export const topics = [
   "sales",
   "webhooks",
 ] as const;
-export type Topic = (typeof topics)[number];
+export type ProblemTopic = (typeof problemTopics)[number];
 
 export interface Problem {
   /** The default is `processes`. */
-  readonly topic?: Topic;
+  readonly topic?: ProblemTopic;
   /** A `critical` problem affects clients. A `notice` resolves by itself. */
   readonly severity: "critical" | "warning" | "notice";
   readonly title: string;
@@ -35,7 +35,7 @@ export interface Problem {
 }
 
 /** A healthy replica is at most this many commands behind the leader, even under full load. */
-const normalLag = 10_000;
+const normalLagCommandsMax = 10_000;
 
 const isOrderReplica = ({ role }: ProcessRow): boolean => role === "order";
 
@@ -59,7 +59,7 @@ export function hasLostLog(cluster: ClusterStatus): boolean {
 }
 
 /** Advice for the operator if recovering replicas wait for data that no running peer has. Otherwise undefined. */
-export function stalledRecovery(cluster: ClusterStatus): string | undefined {
+export function stalledRecoveryAdvice(cluster: ClusterStatus): string | undefined {
   if (hasLostLog(cluster))
     return "Too many replicas have lost their logs to recover them. `bazaar status` prints the commands that restore the market.";
   if (cluster.processes.some(({ awaits }) => awaits === "state") && quorumStatusOf(cluster).connected === 0)
@@ -69,8 +69,8 @@ export function stalledRecovery(cluster: ClusterStatus): string | undefined {
 
 function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
   const { spare, connected, replicas, needed } = quorumStatusOf(cluster);
-  const remedy = { advice: stalledRecovery(cluster) ?? "Fix the problems listed below." };
-  if (spare < 0 && (!keepsLog(cluster) || replicas === 1)) {
+  const remedy = { advice: stalledRecoveryAdvice(cluster) ?? "Fix the problems listed below." };
+  if (spare < 0 && (!usesEmbeddedLog(cluster) || replicas === 1)) {
     return [
       {
         severity: "critical",
@@ -100,7 +100,7 @@ function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
   ];
 }
 
-function protocolProblem({ engine }: ClusterStatus): readonly Problem[] {
+function courseProtocolProblem({ engine }: ClusterStatus): readonly Problem[] {
   if (engine !== "course") return [];
   return [
     {
@@ -123,12 +123,12 @@ function accessProblems(cluster: ClusterStatus): readonly Problem[] {
   });
 }
 
-export const pausedIn = ({ processes, leader }: ClusterStatus): NonNullable<ProcessRow["paused"]> =>
+export const pausedFeatureNotes = ({ processes, leader }: ClusterStatus): NonNullable<ProcessRow["paused"]> =>
   processes.find(({ name }) => name === leader)?.paused ?? [];
 
-function pausedProblems(cluster: ClusterStatus): readonly Problem[] {
-  return pausedIn(cluster).map(({ feature, advice, ...note }) => ({
-    topic: topics.find((topic) => topic === feature) ?? "processes",
+function pausedFeatureProblems(cluster: ClusterStatus): readonly Problem[] {
+  return pausedFeatureNotes(cluster).map(({ feature, advice, ...note }) => ({
+    topic: problemTopics.find((topic) => topic === feature) ?? "processes",
     severity: "warning",
     ...note,
     remedy: { advice },
@@ -150,7 +150,10 @@ export function engineProblems({ engineProblem, processes }: ClusterStatus): rea
   return [...new Set(all.filter((words) => words !== undefined))];
 }
 
-export function clockText({ host, seconds }: NonNullable<ClusterStatus["clockOffsets"]>[number]): string {
+export function clockOffsetText({
+  host,
+  seconds,
+}: NonNullable<ClusterStatus["clockOffsets"]>[number]): string {
   const units = [
     [86_400, "days"],
     [3_600, "hours"],
@@ -177,7 +180,7 @@ function engineAndClockProblems(cluster: ClusterStatus): readonly Problem[] {
         topic: "clocks",
         severity: "warning",
         title: "The clocks of the hosts differ",
-        meaning: `The leader's clock decides sale dates, and ${clockText(offset)}.`,
+        meaning: `The leader's clock decides sale dates, and ${clockOffsetText(offset)}.`,
         remedy: { advice: "Set the wrong clock, and keep it right with NTP." },
       }),
     ),
@@ -205,15 +208,17 @@ export function drainingHosts({ processes }: ClusterStatus): readonly string[] {
 }
 
 /** Lists a `[host, reason]` pair for each host that failed to renew its TLS certificate. */
-export function failedRenewals({ processes }: ClusterStatus): readonly (readonly [string, string])[] {
+export function failedCertificateRenewals({
+  processes,
+}: ClusterStatus): readonly (readonly [string, string])[] {
   const all = processes.flatMap((row) =>
     row.certificateProblem === undefined ? [] : [[hostText(row), row.certificateProblem] as const],
   );
   return [...new Map(all)];
 }
 
-function renewalProblems(cluster: ClusterStatus): readonly Problem[] {
-  return failedRenewals(cluster).map(([host, meaning]) => ({
+function certificateRenewalProblems(cluster: ClusterStatus): readonly Problem[] {
+  return failedCertificateRenewals(cluster).map(([host, meaning]) => ({
     topic: "tls",
     severity: "warning",
     title: `The certificate of ${host} was not renewed`,
@@ -236,14 +241,14 @@ function drainProblems(cluster: ClusterStatus): readonly Problem[] {
 }
 
 /** Describes how the market is affected while this process is down or paused. */
-function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): string {
+function describeOutageEffect({ role, name, life }: ProcessRow, cluster: ClusterStatus): string {
   const others = cluster.processes.filter((row) => row.role === role && row.name !== name);
   switch (role) {
     case "order": {
       const isStuck = life === "failed" || others.some(({ failedEntry }) => failedEntry !== undefined);
       const outlook = isStuck ? "" : " It catches up by itself when it is back.";
       if (quorumStatusOf(cluster).spare >= 0) return `The other replicas continue without it.${outlook}`;
-      return keepsLog(cluster) && others.length > 0
+      return usesEmbeddedLog(cluster) && others.length > 0
         ? `Without it, too few replicas work to form a majority.${outlook}`
         : "No other replica works.";
     }
@@ -257,7 +262,7 @@ function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): str
 }
 
 /** The description, advice and subcommand for each state from which a process does not recover by itself. */
-const outages = {
+const outageTextsByState = {
   paused: ["is paused", "Let it continue.", "resume"],
   down: ["is down", "Start it.", "start"],
   failed: ["has failed", "The command `status` says why. Fix the cause, then start it.", "start"],
@@ -286,9 +291,9 @@ function lifecycleProblem(row: ProcessRow, cluster: ClusterStatus): readonly Pro
     ];
   }
   if (life === "ready") return [];
-  const meaning = effectOf(row, cluster);
+  const meaning = describeOutageEffect(row, cluster);
   if (life === "starting") return [{ severity: "notice", title: `${name} is starting`, meaning }];
-  const [state, advice, verb] = outages[life];
+  const [state, advice, verb] = outageTextsByState[life];
   return [
     { severity: "warning", title: `${name} ${state}`, meaning, remedy: { advice, request: { verb, name } } },
   ];
@@ -338,7 +343,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
         "The end of its log was damaged. Until it has caught up, its vote counts only if all replicas agree.",
     });
   }
-  if (isOrderReplica(row) && position !== undefined && leaderPosition - position > normalLag) {
+  if (isOrderReplica(row) && position !== undefined && leaderPosition - position > normalLagCommandsMax) {
     problems.push({
       severity: "notice",
       title: `${name} is far behind the leader`,
@@ -386,16 +391,16 @@ const severityRank = { critical: 0, warning: 1, notice: 2 } as const;
 export const bySeverity = (a: Problem, b: Problem): number =>
   severityRank[a.severity] - severityRank[b.severity];
 
-export function problemsOf(cluster: ClusterStatus): readonly Problem[] {
+export function findProblems(cluster: ClusterStatus): readonly Problem[] {
   const { processes, leader } = cluster;
   const leaderPosition = processes.find(({ name }) => name === leader)?.position ?? 0;
   const found = [
     ...engineAndClockProblems(cluster),
     ...majorityProblem(cluster),
-    ...protocolProblem(cluster),
+    ...courseProtocolProblem(cluster),
     ...accessProblems(cluster),
-    ...pausedProblems(cluster),
-    ...renewalProblems(cluster),
+    ...pausedFeatureProblems(cluster),
+    ...certificateRenewalProblems(cluster),
     ...archiveProblems(cluster),
     ...hostProblems(cluster),
     ...drainProblems(cluster),

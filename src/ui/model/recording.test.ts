@@ -1,15 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterAfter, failuresIn, orderRates, type RecordedEvent, type Recording } from "./recording.ts";
+import {
+  clusterAfterEvents,
+  failureEventIndexes,
+  orderRates,
+  type RecordedEvent,
+  type Recording,
+} from "./recording.ts";
 
-const event = (process: string, given: RecordedEvent["event"], at = 0): RecordedEvent => {
+const makeRecordedEvent = (process: string, given: RecordedEvent["event"], at = 0): RecordedEvent => {
   return { at, process, event: given, kind: given.kind, topic: "", tone: "quiet", text: "" };
 };
 
 test("a recording reconstructs the leader, links and process states at any moment from the earlier events", () => {
   const started = ["order-1", "order-2", "frontend-1"].flatMap((name) => [
-    event(name, { kind: "process-started", pid: 7 }),
-    event(name, { kind: "process-ready", tookMs: 1 }),
+    makeRecordedEvent(name, { kind: "process-started", pid: 7 }),
+    makeRecordedEvent(name, { kind: "process-ready", tookMs: 1 }),
   ]);
   const leads = { kind: "state-changed", state: "leader", term: 2, leader: 2 } as const;
   const exited = {
@@ -21,13 +27,13 @@ test("a recording reconstructs the leader, links and process states at any momen
   } as const;
   const events = [
     ...started,
-    event("order-2", leads),
-    event("order-1", { kind: "link-cut", peer: "order-2", oneWay: false }),
-    event("order-1", { kind: "links-healed" }),
-    event("order-2", exited),
+    makeRecordedEvent("order-2", leads),
+    makeRecordedEvent("order-1", { kind: "link-cut", peer: "order-2", oneWay: false }),
+    makeRecordedEvent("order-1", { kind: "links-healed" }),
+    makeRecordedEvent("order-2", exited),
   ];
   const recording: Recording = { market: "stocks", resource: "stocks", events, counts: [], orders: [] };
-  const at = (count: number) => clusterAfter(recording, count);
+  const at = (count: number) => clusterAfterEvents(recording, count);
   assert.deepEqual([at(6).leader, at(7).leader, at(7).term, at(10).leader], [null, "order-2", 2, null]);
   assert.equal(at(8).links?.cuts.length, 2);
   assert.equal(at(9).links, undefined);
@@ -55,15 +61,15 @@ test("the order rate is computed from successive order counts", () => {
 test("in a recording, a kill and the resulting exit count as one failure, and an unexpected exit counts as its own failure", () => {
   const exited = { kind: "process-exited", code: 1, signal: null, restartInMs: 0 } as const;
   const events = [
-    event("order-1", { kind: "process-started", pid: 7 }),
-    event("order-1", { kind: "process-killed" }),
-    event("order-1", { ...exited, wanted: false }),
-    event("order-2", { ...exited, wanted: false }),
-    event("order-3", { kind: "process-killed" }),
-    event("order-3", { ...exited, wanted: true }),
-    event("order-3", { ...exited, wanted: false }),
-    event("order-3", { kind: "link-slowed", delayMs: 0, loss: 0 }),
-    event("order-3", { kind: "process-paused" }),
+    makeRecordedEvent("order-1", { kind: "process-started", pid: 7 }),
+    makeRecordedEvent("order-1", { kind: "process-killed" }),
+    makeRecordedEvent("order-1", { ...exited, wanted: false }),
+    makeRecordedEvent("order-2", { ...exited, wanted: false }),
+    makeRecordedEvent("order-3", { kind: "process-killed" }),
+    makeRecordedEvent("order-3", { ...exited, wanted: true }),
+    makeRecordedEvent("order-3", { ...exited, wanted: false }),
+    makeRecordedEvent("order-3", { kind: "link-slowed", delayMs: 0, loss: 0 }),
+    makeRecordedEvent("order-3", { kind: "process-paused" }),
   ];
-  assert.deepEqual(failuresIn(events), [1, 3, 4, 6, 8]);
+  assert.deepEqual(failureEventIndexes(events), [1, 3, 4, 6, 8]);
 });

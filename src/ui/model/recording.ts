@@ -8,10 +8,10 @@ import type { LinkRules } from "../../lib/net/link-faults.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import type { OrderCount } from "../../storage/sqlite/order-history.ts";
-import type { Sample, ShownEvent } from "./frames.ts";
+import type { FormattedEvent, Sample } from "./frames.ts";
 import type { ProcessRow } from "./majority.ts";
 
-export interface RecordedEvent extends ShownEvent {
+export interface RecordedEvent extends FormattedEvent {
   readonly event: TimelineEvent["event"];
 }
 
@@ -27,7 +27,7 @@ export interface Recording {
 }
 
 /** The kinds of events that are real or injected failures. */
-export const failureKinds: ReadonlySet<string> = new Set([
+export const failureEventKinds: ReadonlySet<string> = new Set([
   "process-killed",
   "process-paused",
   "process-failed",
@@ -37,14 +37,14 @@ export const failureKinds: ReadonlySet<string> = new Set([
 ]);
 
 /** The indexes of the events that are failures. A kill and the resulting exit count as one failure. */
-export function failuresIn(events: readonly RecordedEvent[]): readonly number[] {
+export function failureEventIndexes(events: readonly RecordedEvent[]): readonly number[] {
   const killed = new Set<string>();
   return [...events.keys()].filter((place) => {
     const { process, event } = events[place] as RecordedEvent;
     if (event.kind === "process-killed") killed.add(process);
     // An event with neither delay nor loss means that the links were healed.
     if (event.kind === "link-slowed") return event.delayMs > 0 || event.loss > 0;
-    if (event.kind !== "process-exited") return failureKinds.has(event.kind);
+    if (event.kind !== "process-exited") return failureEventKinds.has(event.kind);
     const wasKilled = killed.delete(process);
     return !event.wanted && !wasKilled;
   });
@@ -61,7 +61,7 @@ export function orderRates({ orders }: Pick<Recording, "orders">): readonly Samp
 
 const roles = ["order", "catalog", "frontend"] as const;
 
-function firstRow(name: string): ProcessRow {
+function initialProcessRow(name: string): ProcessRow {
   const [role, id] = name.split("-");
   return {
     name,
@@ -72,16 +72,16 @@ function firstRow(name: string): ProcessRow {
 }
 
 /** Applies one of a process's events to its status row. */
-function rowAfter(row: ProcessRow, event: TimelineEvent["event"]): ProcessRow {
+function applyEventToRow(row: ProcessRow, event: TimelineEvent["event"]): ProcessRow {
   switch (event.kind) {
     case "process-started":
-      return { ...firstRow(row.name), pid: event.pid, life: "starting", restarts: row.restarts };
+      return { ...initialProcessRow(row.name), pid: event.pid, life: "starting", restarts: row.restarts };
     case "process-ready":
       return { ...row, up: true, life: "ready" };
     case "process-killed":
     case "process-exited": {
       const restarts = row.restarts + (event.kind === "process-exited" && !event.wanted ? 1 : 0);
-      return { ...firstRow(row.name), restarts };
+      return { ...initialProcessRow(row.name), restarts };
     }
     case "process-failed":
       return { ...row, up: false, life: "failed" };
@@ -102,7 +102,7 @@ function rowAfter(row: ProcessRow, event: TimelineEvent["event"]): ProcessRow {
   }
 }
 
-function linksAfter(links: LinkRules, { process, event }: RecordedEvent): LinkRules {
+function applyEventToLinks(links: LinkRules, { process, event }: RecordedEvent): LinkRules {
   switch (event.kind) {
     case "link-cut": {
       const cuts = [{ from: process, to: event.peer }];
@@ -126,13 +126,13 @@ function linksAfter(links: LinkRules, { process, event }: RecordedEvent): LinkRu
 }
 
 /** Reconstructs the cluster's status after the first `count` events of a recording. */
-export function clusterAfter({ market, resource, events }: Recording, count: number): ClusterStatus {
+export function clusterAfterEvents({ market, resource, events }: Recording, count: number): ClusterStatus {
   const rows = new Map<string, ProcessRow>();
   let links: LinkRules = { cuts: [], slows: [] };
   for (const recorded of events.slice(0, count)) {
     const { process, event } = recorded;
-    rows.set(process, rowAfter(rows.get(process) ?? firstRow(process), event));
-    links = linksAfter(links, recorded);
+    rows.set(process, applyEventToRow(rows.get(process) ?? initialProcessRow(process), event));
+    links = applyEventToLinks(links, recorded);
   }
   const processes = [...rows.values()].toSorted((a, b) => {
     return roles.indexOf(a.role) - roles.indexOf(b.role) || a.id - b.id;

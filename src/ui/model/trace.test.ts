@@ -2,8 +2,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { explainOrderDelay, leaseHolders } from "./trace.ts";
 
-const timing = (tookMs: number) => ({ number: 1, item: "A", quantity: 1, sentAt: 0, tookMs, by: "Ana" });
-const killed = {
+const makeOrderTiming = (tookMs: number) => ({
+  number: 1,
+  item: "A",
+  quantity: 1,
+  sentAt: 0,
+  tookMs,
+  by: "Ana",
+});
+const killedEvent = {
   at: 1,
   process: "order-3",
   kind: "process-killed",
@@ -11,8 +18,8 @@ const killed = {
   tone: "bad",
   text: "was killed",
 } as const;
-const elected = {
-  ...killed,
+const electedEvent = {
+  ...killedEvent,
   process: "order-2",
   kind: "state-changed",
   tone: "good",
@@ -20,13 +27,13 @@ const elected = {
 } as const;
 
 test("the explanation of a slow order names the fault and the newly elected leader that answered the order", () => {
-  const events = [killed, elected];
+  const events = [killedEvent, electedEvent];
   assert.match(
-    explainOrderDelay({ timing: timing(900), events }),
+    explainOrderDelay({ timing: makeOrderTiming(900), events }),
     /because order-3 was killed\. Then order-2 was elected/,
   );
-  assert.match(explainOrderDelay({ timing: timing(20), events }), /usual way/);
-  assert.match(explainOrderDelay({ timing: timing(900), events: [] }), /busy/);
+  assert.match(explainOrderDelay({ timing: makeOrderTiming(20), events }), /usual way/);
+  assert.match(explainOrderDelay({ timing: makeOrderTiming(900), events: [] }), /busy/);
   assert.match(explainOrderDelay({ events }), /client is unknown/);
 });
 

@@ -1,6 +1,6 @@
 /** Traces one order's path through the cluster. */
 import type { TimelineEvent } from "../../protocol/timeline.ts";
-import type { ShownEvent, TimedOrder } from "./frames.ts";
+import type { FormattedEvent, TimedOrder } from "./frames.ts";
 
 export interface LogEntry {
   readonly index: number;
@@ -32,11 +32,11 @@ export interface OrderTrace {
   /** How long the client waited for the order. Known only if the console's own client placed it. */
   readonly timing?: TimedOrder;
   /** The cluster's events while the client waited, or else around the time of the order. */
-  readonly events: readonly ShownEvent[];
+  readonly events: readonly FormattedEvent[];
 }
 
 /** The leader logs a lease's expiry late: when it appends the next entry, or up to this long afterwards. */
-const reportedWithinMs = 5;
+const leaseExpiryReportDelayMs = 5;
 
 /** The front-ends that held a cache lease from `leader` at time `at`. `events` must be sorted by time. */
 export function leaseHolders(
@@ -46,7 +46,7 @@ export function leaseHolders(
 ): readonly string[] {
   const sessions = new Map<number, string>();
   for (const { process, event, at: happenedAt } of events) {
-    if (process !== leader || happenedAt > at + reportedWithinMs) continue;
+    if (process !== leader || happenedAt > at + leaseExpiryReportDelayMs) continue;
     if (event.kind === "lease-ended") sessions.delete(event.session);
     if (happenedAt > at) continue;
     if (event.kind === "lease-granted") sessions.set(event.session, event.holder);
@@ -64,19 +64,19 @@ const routineEventKinds = new Set([
 ]);
 
 /** An order that takes longer than this counts as slow. */
-export const slowMs = 100;
+export const slowOrderMs = 100;
 
 /** Why an order was slow, as one sentence. */
 export function explainOrderDelay({ timing, events }: Pick<OrderTrace, "timing" | "events">): string {
   if (timing === undefined) return "Its client is unknown, so nobody knows how long it waited.";
-  if (timing.tookMs < slowMs) return "It took its usual way: nothing delayed it.";
+  if (timing.tookMs < slowOrderMs) return "It took its usual way: nothing delayed it.";
   return (
     describeDelayCause(events) ?? "Nothing failed while it waited. The machine or its disk was probably busy."
   );
 }
 
 /** Finds the failure or election in `events` that probably delayed a request, and describes it in words. */
-export function describeDelayCause(events: readonly ShownEvent[]): string | undefined {
+export function describeDelayCause(events: readonly FormattedEvent[]): string | undefined {
   const during = events.filter(({ kind }) => !routineEventKinds.has(kind));
   const cause = during.find(({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind));
   const elected = during.find(({ kind, tone }) => kind === "state-changed" && tone === "good");

@@ -2,22 +2,22 @@
 
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type {
+  FormattedEvent,
   Frame,
-  MarketFacts,
   PromiseVerdict,
   Sample,
   ShopperState,
-  ShownEvent,
+  StaticMarketInfo,
   TimedOrder,
 } from "./frames.ts";
 
-export interface ViewState extends MarketFacts {
+export interface ViewState extends StaticMarketInfo {
   /** `undefined` until the server has sent the first cluster status. */
   readonly cluster: ClusterStatus | undefined;
   /** When `cluster` was current, in Unix milliseconds. */
   readonly at: number;
   /** The most recent events, oldest first. */
-  readonly events: readonly ShownEvent[];
+  readonly events: readonly FormattedEvent[];
   readonly samples: readonly Sample[];
   readonly promises: readonly PromiseVerdict[];
   readonly shoppers: ShopperState | undefined;
@@ -27,7 +27,7 @@ export interface ViewState extends MarketFacts {
   readonly ended: boolean;
 }
 
-export const emptyView: ViewState = {
+export const emptyViewState: ViewState = {
   resource: "stocks",
   rights: { control: false, lab: false },
   topics: [],
@@ -50,13 +50,13 @@ const eventsMax = 2_000;
 const samplesMax = 600;
 const ordersMax = 200;
 
-export function reduce(state: ViewState, frame: Frame): ViewState {
+export function applyFrame(state: ViewState, frame: Frame): ViewState {
   switch (frame.kind) {
     case "market": {
       const { kind: _, market: __, ...market } = frame;
       // The server sends this frame first after every reconnect, and then resends its history, so start from an empty
       // view.
-      return { ...emptyView, ...market };
+      return { ...emptyViewState, ...market };
     }
     case "status":
       return { ...state, cluster: frame.cluster, ended: false, at: frame.at };

@@ -4,16 +4,19 @@
 import type { JSX } from "preact";
 import { plural } from "../shared/format.ts";
 import { DialogButton } from "./forms.tsx";
-import { type Api, useList, useOffice, withQuery } from "./office.ts";
-import { Await } from "./pieces.tsx";
+import { type Api, useApiList, useOffice, withQuery } from "./office.ts";
+import { WhenLoaded } from "./pieces.tsx";
 
 const listedOrdersMax = 20;
 
 function UnshippedWarning({ customer }: { readonly customer: string }): JSX.Element {
   const filter = { customer, fulfillment: "unfulfilled,partial", limit: listedOrdersMax };
-  const open = useList<Api["Order"]>((before) => withQuery("orders", { ...filter, before }), listedOrdersMax);
+  const open = useApiList<Api["Order"]>(
+    (before) => withQuery("orders", { ...filter, before }),
+    listedOrdersMax,
+  );
   return (
-    <Await loaded={open}>
+    <WhenLoaded loaded={open}>
       {({ rows, next }) =>
         rows.length > 0 && (
           <p role="alert">
@@ -25,7 +28,7 @@ function UnshippedWarning({ customer }: { readonly customer: string }): JSX.Elem
           </p>
         )
       }
-    </Await>
+    </WhenLoaded>
   );
 }
 

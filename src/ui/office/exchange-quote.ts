@@ -5,7 +5,7 @@
  */
 import { present } from "../../lib/assert.ts";
 import {
-  lineShares,
+  amountsPaidPerLine,
   type PricedLines,
   shareOfUnits,
   splitByWeight,
@@ -15,12 +15,12 @@ import { paymentParts, type Tax, taxesOf, taxKey } from "../../market/changes/pa
 import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
 import {
   type Adjustment,
+  allocateTax,
   type CarriedAdjustments,
   listPrice,
   type QuotedLine,
   scaleAmount,
   type TaxBase,
-  taxOn,
 } from "./quote.ts";
 
 export interface ReturnedLine extends QuotedLine {
@@ -30,19 +30,19 @@ export interface ReturnedLine extends QuotedLine {
   readonly before: number;
 }
 
-export interface ValuedLine extends QuotedLine {
+export interface ReturnedLineWithAmounts extends QuotedLine {
   readonly paidMinor: number;
   readonly discountMinor: number;
   readonly taxes: readonly Tax[];
 }
 
-const addedTax = (taxes: readonly Tax[]): number =>
+const taxAddedToPrice = (taxes: readonly Tax[]): number =>
   sum(taxes.map(({ included, amountMinor }) => (included ? 0 : amountMinor)));
 
 /** What was paid for the returned units, and the discount and taxes in that amount. */
-export function valueReturnedLine(order: PricedLines, returned: ReturnedLine): ValuedLine {
+export function computeReturnedAmounts(order: PricedLines, returned: ReturnedLine): ReturnedLineWithAmounts {
   const { line, before, quantity } = returned;
-  const [share, ordered] = [lineShares(order)[line] ?? 0, order.lines[line]?.quantity ?? 0];
+  const [share, ordered] = [amountsPaidPerLine(order)[line] ?? 0, order.lines[line]?.quantity ?? 0];
   const step = (from: number, units: number) =>
     ({
       kind: "return",
@@ -55,8 +55,11 @@ export function valueReturnedLine(order: PricedLines, returned: ReturnedLine): V
   // `breakdown` assigns any rounding difference to the price of the goods, but an exchange must keep the list price. So
   // move the difference to the discount, or to the taxes if there is no discount.
   const surcharge = paidMinor - listPrice(returned);
-  const discountMinor = Math.max(0, (breakdown.discountMinor && addedTax(breakdown.taxes)) - surcharge);
-  const weights = breakdown.taxes.map((tax) => addedTax([tax]));
+  const discountMinor = Math.max(
+    0,
+    (breakdown.discountMinor && taxAddedToPrice(breakdown.taxes)) - surcharge,
+  );
+  const weights = breakdown.taxes.map((tax) => taxAddedToPrice([tax]));
   const added = splitByWeight(sum(weights) && surcharge + discountMinor, weights);
   const taxes = breakdown.taxes.map((tax, i) =>
     tax.included ? tax : { ...tax, amountMinor: added[i] ?? 0 },
@@ -67,14 +70,17 @@ export function valueReturnedLine(order: PricedLines, returned: ReturnedLine): V
 /** A group of new lines (by index) in an exchange, and the returned lines that they replace. */
 interface Replacement {
   readonly lines: readonly number[];
-  readonly old: readonly ValuedLine[];
+  readonly old: readonly ReturnedLineWithAmounts[];
 }
 
 /**
  * Matches the new lines of an exchange with returned lines of the same product. All unmatched new lines form one group,
  * which replaces the unmatched returned lines, if there are any.
  */
-function replacements(returned: readonly ValuedLine[], lines: readonly QuotedLine[]): readonly Replacement[] {
+function matchReplacements(
+  returned: readonly ReturnedLineWithAmounts[],
+  lines: readonly QuotedLine[],
+): readonly Replacement[] {
   const goodsOf = ({ product, id }: QuotedLine): string | number => product ?? id;
   const paired = new Set(returned.map(goodsOf).filter((goods) => lines.map(goodsOf).includes(goods)));
   const keyOf = (line: QuotedLine) => (paired.has(goodsOf(line)) ? goodsOf(line) : undefined);
@@ -84,7 +90,10 @@ function replacements(returned: readonly ValuedLine[], lines: readonly QuotedLin
   }));
 }
 
-function taxesAtSameRates(old: readonly ValuedLine[], bases: readonly TaxBase[]): readonly Adjustment[] {
+function taxesAtSameRates(
+  old: readonly ReturnedLineWithAmounts[],
+  bases: readonly TaxBase[],
+): readonly Adjustment[] {
   const taxable = old.filter(({ paidMinor }) => paidMinor > 0);
   if (new Set(taxable.map(({ taxes }) => taxes.map(taxKey).join())).size > 1)
     throw new Error(
@@ -93,7 +102,7 @@ function taxesAtSameRates(old: readonly ValuedLine[], bases: readonly TaxBase[])
   const oldValue = sum(taxable.map((line) => listPrice(line) - line.discountMinor));
   return (taxable[0]?.taxes ?? []).flatMap((tax, i) => {
     const amount = sum(taxable.map(({ taxes }) => taxes[i]?.amountMinor ?? 0));
-    return taxOn(bases, tax, (value) => scaleAmount(amount, value, oldValue));
+    return allocateTax(bases, tax, (value) => scaleAmount(amount, value, oldValue));
   });
 }
 
@@ -102,16 +111,16 @@ function shippingTaxes(order: PricedLines, bases: readonly TaxBase[]): readonly 
   const { paid, taxes: amounts } = present(paymentParts(order)[order.lines.length], "the shipping");
   const taxes = taxesOf(order).map((tax, i) => ({ ...tax, amountMinor: amounts[i] ?? 0 }));
   return taxes.flatMap((tax) =>
-    taxOn(bases, tax, (value) => scaleAmount(tax.amountMinor, value, paid - addedTax(taxes))),
+    allocateTax(bases, tax, (value) => scaleAmount(tax.amountMinor, value, paid - taxAddedToPrice(taxes))),
   );
 }
 
 export function carryOverAdjustments(
   order: PricedLines,
-  returned: readonly ValuedLine[],
+  returned: readonly ReturnedLineWithAmounts[],
   lines: readonly QuotedLine[],
 ): CarriedAdjustments {
-  const pairs = replacements(returned, lines);
+  const pairs = matchReplacements(returned, lines);
   const given = order.details?.adjustments?.filter(({ kind, of }) => kind === "discount" && of === undefined);
   const [label, ...otherLabels] = new Set(given?.map((discount) => discount.label));
   const discount = { kind: "discount", ...(label && otherLabels.length === 0 && { label }) } as const;

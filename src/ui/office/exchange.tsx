@@ -2,24 +2,31 @@
 import type { JSX } from "preact";
 import { present } from "../../lib/assert.ts";
 import { type PricedLines, sum } from "../../market/changes/line-shares.ts";
-import { carryOverAdjustments, valueReturnedLine } from "./exchange-quote.ts";
-import type { Values } from "./form-values.ts";
-import { DialogButton, Field, NoteField, type Review } from "./forms.tsx";
+import { carryOverAdjustments, computeReturnedAmounts } from "./exchange-quote.ts";
+import type { FormValues } from "./form-values.ts";
+import { DialogButton, type DialogReview, Field, NoteField } from "./forms.tsx";
 import { type Api, type Request, useOffice, withQuery } from "./office.ts";
-import { netPayment, returnedUnitsOf } from "./order-list.tsx";
-import { bodyOf, PurchaseFields, PurchaseSummary, readItem, readLines, totalOf } from "./purchase-form.tsx";
-import { adjustmentsOf, type QuotedLine } from "./quote.ts";
-import { ReturnFields, refundInstruction, returnOf } from "./returns.tsx";
+import { netPayment, returnedUnitsOfLine } from "./order-list.tsx";
+import {
+  lookUpEnteredLines,
+  PurchaseFields,
+  PurchaseSummary,
+  purchaseRequestBody,
+  purchaseTotalMinor,
+  readItem,
+} from "./purchase-form.tsx";
+import { computeAdjustments, type QuotedLine } from "./quote.ts";
+import { ReturnFields, refundInstruction, returnRequestBody } from "./returns.tsx";
 
 type Order = Api["Order"];
 
-function pricedLines({ lines, adjustments: shown = [] }: Order): PricedLines {
+function toPricedLines({ lines, adjustments: shown = [] }: Order): PricedLines {
   const adjustments = shown.map(({ included, ...each }) => ({ ...each, ...(included && { included }) }));
   return { lines, details: { adjustments } };
 }
 
 /** Finds a hold for exactly these lines that a waiting list has offered to the customer, if there is one. */
-async function findOffer(
+async function findWaitingListOffer(
   request: Request,
   lines: readonly QuotedLine[],
   customer?: string,
@@ -34,41 +41,50 @@ async function findOffer(
 /**
  * Computes an exchange's amounts. Reloads the order first, because it may have been refunded since the dialog opened.
  */
-async function quoteExchange(request: Request, shown: Order, values: Values, decimals: number) {
-  const { lines: units, ...restocking } = returnOf(shown, values);
+async function quoteExchange(request: Request, shown: Order, values: FormValues, decimals: number) {
+  const { lines: units, ...restocking } = returnRequestBody(shown, values);
   const { data: order } = await request<Order>("GET", `orders/${shown.number}`);
-  const priced = pricedLines(order);
+  const priced = toPricedLines(order);
   const returned = await Promise.all(
     units.map(async ({ line, quantity }) => {
-      const [bought, before] = [present(order.lines[line], "a returned line"), returnedUnitsOf(order, line)];
+      const [bought, before] = [
+        present(order.lines[line], "a returned line"),
+        returnedUnitsOfLine(order, line),
+      ];
       if (before + quantity > bought.quantity)
         throw new Error(
           `Units of ${bought.name} were returned after you opened this dialog. Close it, and start the exchange again.`,
         );
       const { product } = await readItem(request, bought.id);
-      return valueReturnedLine(priced, { ...bought, product, line, quantity, before });
+      return computeReturnedAmounts(priced, { ...bought, product, line, quantity, before });
     }),
   );
-  const typed = await readLines(request, values);
-  const offer = await findOffer(request, typed, values.customer || order.customer);
+  const typed = await lookUpEnteredLines(request, values);
+  const offer = await findWaitingListOffer(request, typed, values.customer || order.customer);
   const lines = typed.map((line, i) => ({ ...line, priceMinor: (offer?.lines[i] ?? line).priceMinor }));
   const carried = {
     ...carryOverAdjustments(priced, returned, lines),
     ...(!values.keepsDiscount && { discounts: [] }),
   };
-  const purchase = { lines, adjustments: adjustmentsOf(lines, values, decimals, carried) };
+  const purchase = { lines, adjustments: computeAdjustments(lines, values, decimals, carried) };
   const creditMinor = Math.min(sum(returned.map(({ paidMinor }) => paidMinor)), netPayment(order));
-  const differenceMinor = totalOf(purchase) - creditMinor;
+  const differenceMinor = purchaseTotalMinor(purchase) - creditMinor;
   return {
     purchase,
     creditMinor,
-    body: { ...restocking, return: units, ...bodyOf(purchase, values), offer: offer?.id, differenceMinor },
+    body: {
+      ...restocking,
+      return: units,
+      ...purchaseRequestBody(purchase, values),
+      offer: offer?.id,
+      differenceMinor,
+    },
   };
 }
 
-export function Exchange({ order }: { readonly order: Order }): JSX.Element {
+export function ExchangeDialog({ order }: { readonly order: Order }): JSX.Element {
   const { request, money, caller, go } = useOffice();
-  const review = async (values: Values): Promise<Review> => {
+  const review = async (values: FormValues): Promise<DialogReview> => {
     const { purchase, creditMinor, body } = await quoteExchange(request, order, values, caller.decimals);
     const { differenceMinor: difference, offer } = body;
     const ending = [

@@ -2,9 +2,9 @@
 import { parseMinorUnits } from "../shared/format.ts";
 
 /** A form's trimmed values, keyed by field name. A checkbox's value is `on` if checked, and empty otherwise. */
-export type Values = Readonly<Record<string, string>>;
+export type FormValues = Readonly<Record<string, string>>;
 
-export function valuesOf(form: HTMLFormElement): Values {
+export function readFormValues(form: HTMLFormElement): FormValues {
   const fields = [...form.querySelectorAll<HTMLInputElement>("[name]")];
   const textOf = ({ type, checked, value }: HTMLInputElement): string =>
     type === "checkbox" && !checked ? "" : value.trim();
@@ -12,22 +12,22 @@ export function valuesOf(form: HTMLFormElement): Values {
 }
 
 /** Splits the content of a text area into trimmed, non-empty lines. */
-export const linesOf = (text = ""): readonly string[] =>
+export const nonEmptyLines = (text = ""): readonly string[] =>
   text.split("\n").flatMap((line) => line.trim() || []);
 
-export const noteOf = ({ note }: Values): { readonly note?: string } => (note ? { note } : {});
+export const noteFromForm = ({ note }: FormValues): { readonly note?: string } => (note ? { note } : {});
 
-export const restockOf = ({ writeOff }: Values): { readonly restock?: false } =>
+export const restockFromForm = ({ writeOff }: FormValues): { readonly restock?: false } =>
   writeOff ? { restock: false } : {};
 
 /** Parses a line such as “4 x Seat” into an item name and a number of units (1 if omitted). */
-export function unitsOfLine(line: string): { readonly name: string; readonly units: number } {
+export function parseUnitsAndName(line: string): { readonly name: string; readonly units: number } {
   const [, units = "1", name = line] = /^(\d+)\s*[x×]\s+(.+)$/.exec(line) ?? [];
   return { name, units: Number(units) };
 }
 
 /** Parses a typed amount such as “12.50” into the currency's smallest unit. Throws an error to show to the user. */
-export function amountOf(what: string, text: string, decimals: number): number {
+export function parseAmountField(what: string, text: string, decimals: number): number {
   const minor = parseMinorUnits(text, decimals);
   if (minor === undefined)
     throw new Error(

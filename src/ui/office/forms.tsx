@@ -4,7 +4,7 @@
 
 import type { ComponentChildren, JSX, TargetedEvent } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type Values, valuesOf } from "./form-values.ts";
+import { type FormValues, readFormValues } from "./form-values.ts";
 import { RequestRefusedError, useOffice, withQuery } from "./office.ts";
 
 export interface FieldProps {
@@ -59,7 +59,7 @@ export const WriteOffField = (): JSX.Element => (
 );
 
 /** A filter form that puts its values into the URL, so that a search can be bookmarked. */
-export function Filters(props: {
+export function FilterForm(props: {
   readonly path: string;
   readonly fields: readonly FieldProps[];
   readonly submit?: string;
@@ -68,7 +68,7 @@ export function Filters(props: {
   const { go, query } = useOffice();
   const onSubmit = (event: TargetedEvent<HTMLFormElement>): void => {
     event.preventDefault();
-    go(withQuery(path, valuesOf(event.currentTarget)));
+    go(withQuery(path, readFormValues(event.currentTarget)));
   };
   return (
     <form class="filters" key={`${query}`} onSubmit={onSubmit}>
@@ -88,18 +88,18 @@ export function Filters(props: {
 /**
  * What a two-step dialog shows before saving: a `summary` of the change, and `run`, which makes exactly that change.
  */
-export interface Review {
+export interface DialogReview {
   readonly summary: ComponentChildren;
   run(): Promise<string>;
 }
 
-type Action =
+type DialogAction =
   /** `run` resolves to a success message. `edited` has only the fields that were changed. */
-  | { run(values: Values, edited: Values): Promise<string> }
+  | { run(values: FormValues, edited: FormValues): Promise<string> }
   /** Two steps: the first submit shows the review, and a second submit with unchanged values runs it. */
-  | { review(values: Values): Promise<Review> };
+  | { review(values: FormValues): Promise<DialogReview> };
 
-type DialogProps = Action & {
+type DialogProps = DialogAction & {
   /** The label of the button that opens the dialog. */
   readonly label: string;
   readonly title?: string;
@@ -107,7 +107,7 @@ type DialogProps = Action & {
   readonly submit?: string;
   readonly kind?: "danger" | "primary";
   /** Describes the effect of submitting the current values. The text updates as the user types. */
-  preview?(values: Values): string;
+  preview?(values: FormValues): string;
   readonly children?: ComponentChildren;
 };
 
@@ -138,18 +138,18 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const { label, title = label, submit = label, kind, preview, children, closed } = props;
   const { done, beginAttempt } = useOffice();
   const dialog = useRef<HTMLDialogElement>(null);
-  const before = useRef<Values>({});
+  const before = useRef<FormValues>({});
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState("");
   const [effect, setEffect] = useState("");
-  const [review, setReview] = useState<Review>();
+  const [review, setReview] = useState<DialogReview>();
   const summary = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (review) summary.current?.scrollIntoView();
   }, [review]);
   useLayoutEffect(() => {
     const form = dialog.current?.querySelector("form");
-    if (form) before.current = valuesOf(form);
+    if (form) before.current = readFormValues(form);
     dialog.current?.showModal();
     return beginAttempt();
   }, []);
@@ -159,13 +159,13 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   };
   const onInput = (event: TargetedEvent<HTMLFormElement>): void => {
     setReview(undefined);
-    if (preview) setEffect(preview(valuesOf(event.currentTarget)));
+    if (preview) setEffect(preview(readFormValues(event.currentTarget)));
   };
   const onSubmit = async (event: TargetedEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
     if (isBusy) return;
     const form = event.currentTarget;
-    const values = valuesOf(form);
+    const values = readFormValues(form);
     const edited = Object.entries(values).filter(([name, value]) => value !== before.current[name]);
     setBusy(true);
     setFailure("");
@@ -175,7 +175,7 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
       else {
         const made = await props.review(values);
         // Discard the review if the user changed the form while the review was being computed.
-        if (JSON.stringify(valuesOf(form)) === JSON.stringify(values)) setReview(made);
+        if (JSON.stringify(readFormValues(form)) === JSON.stringify(values)) setReview(made);
       }
     } catch (error) {
       // Discard the review only after a 409 conflict. After an unknown outcome, a retry must send the same request.

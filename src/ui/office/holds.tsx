@@ -4,15 +4,15 @@ import { customerKey } from "../../market/values/customer-key.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import { noteOf, restockOf, type Values } from "./form-values.ts";
-import { DialogButton, Filters, NoteField, WriteOffField } from "./forms.tsx";
-import { type Api, useList, useOffice, withQuery } from "./office.ts";
-import { linesText } from "./order-list.tsx";
-import { Await, customerLink, Heading, List } from "./pieces.tsx";
+import { type FormValues, noteFromForm, restockFromForm } from "./form-values.ts";
+import { DialogButton, FilterForm, NoteField, WriteOffField } from "./forms.tsx";
+import { type Api, useApiList, useOffice, withQuery } from "./office.ts";
+import { orderLinesSummary } from "./order-list.tsx";
+import { customerLink, DataTable, Heading, WhenLoaded } from "./pieces.tsx";
 
 type Hold = Api["Hold"];
 
-interface Holder {
+interface CustomerHoldTotals {
   readonly customer: string;
   readonly holds: number;
   readonly units: number;
@@ -20,11 +20,11 @@ interface Holder {
 }
 
 const loadedHoldsMax = 10_000;
-const shownMax = { holders: 20, holds: 100 } as const;
+const shownRowsMax = { holders: 20, holds: 100 } as const;
 const refreshMs = 15_000;
 
-function holdersOf(holds: readonly Hold[]): readonly Holder[] {
-  const holders = new Map<string, Holder>();
+function holdTotalsByCustomer(holds: readonly Hold[]): readonly CustomerHoldTotals[] {
+  const holders = new Map<string, CustomerHoldTotals>();
   for (const { customer, lines, totalMinor } of holds) {
     if (customer === undefined) continue;
     const before = holders.get(customerKey(customer)) ?? { holds: 0, units: 0, totalMinor: 0 };
@@ -39,16 +39,16 @@ function holdersOf(holds: readonly Hold[]): readonly Holder[] {
   return [...holders.values()].sort((a, b) => b.units - a.units);
 }
 
-function Release(props: {
+function ReleaseHoldsDialog(props: {
   readonly label: string;
   readonly title: string;
   readonly filter: object;
 }): JSX.Element {
   const { request } = useOffice();
-  const run = async (values: Values): Promise<string> => {
+  const run = async (values: FormValues): Promise<string> => {
     let all = 0;
     for (let isLast = false; !isLast; ) {
-      const body = { ...props.filter, ...noteOf(values), ...restockOf(values) };
+      const body = { ...props.filter, ...noteFromForm(values), ...restockFromForm(values) };
       const { data } = await request<{ released: number; remaining: number }>("POST", "holds/release", body);
       all += data.released;
       isLast = data.remaining === 0 || data.released === 0;
@@ -64,10 +64,10 @@ function Release(props: {
   );
 }
 
-export function Holds(): JSX.Element {
+export function HoldsScreen(): JSX.Element {
   const { query, money, may } = useOffice();
   const { customer, item: name } = Object.fromEntries(query);
-  const list = useList<Hold>(
+  const list = useApiList<Hold>(
     (after) => withQuery("holds", { customer, name, limit: 1_000, after }),
     loadedHoldsMax,
     refreshMs,
@@ -75,7 +75,7 @@ export function Holds(): JSX.Element {
   const mayRelease = may("checkout");
   const releaseAll = (holder: string | undefined): JSX.Element => {
     const title = `Release all holds${holder ? ` of ${holder}` : ""}${name ? ` with ${name}` : ""}`;
-    return <Release label="Release all" title={title} filter={{ customer: holder, name }} />;
+    return <ReleaseHoldsDialog label="Release all" title={title} filter={{ customer: holder, name }} />;
   };
   return (
     <div class="stack">
@@ -86,7 +86,7 @@ export function Holds(): JSX.Element {
           releaseAll(customer)}
       </Heading>
       <div class="card">
-        <Filters
+        <FilterForm
           path="/holds"
           fields={[
             { label: "Customer", name: "customer" },
@@ -94,7 +94,7 @@ export function Holds(): JSX.Element {
           ]}
         />
       </div>
-      <Await loaded={list}>
+      <WhenLoaded loaded={list}>
         {({ rows, next }) => (
           <>
             {customer === undefined && rows.some((hold) => hold.customer) && (
@@ -102,9 +102,9 @@ export function Holds(): JSX.Element {
                 title="Who holds most"
                 aside={next !== undefined && `among the oldest ${formatInteger(rows.length)} holds`}
               >
-                <List<Holder>
+                <DataTable<CustomerHoldTotals>
                   label="Customers with holds"
-                  rows={holdersOf(rows).slice(0, shownMax.holders)}
+                  rows={holdTotalsByCustomer(rows).slice(0, shownRowsMax.holders)}
                   keyOf={(holder) => holder.customer}
                   empty=""
                   columns={[
@@ -119,11 +119,11 @@ export function Holds(): JSX.Element {
             )}
             <Section
               title={`${plural(rows.length, "active hold")}${next === undefined ? "" : " and more"}`}
-              aside={rows.length > shownMax.holds && `the oldest ${shownMax.holds} are shown`}
+              aside={rows.length > shownRowsMax.holds && `the oldest ${shownRowsMax.holds} are shown`}
             >
-              <List<Hold>
+              <DataTable<Hold>
                 label="Holds"
-                rows={rows.slice(0, shownMax.holds)}
+                rows={rows.slice(0, shownRowsMax.holds)}
                 keyOf={({ id }) => id}
                 empty={query.size === 0 ? "Nobody holds anything now." : "No active hold matches."}
                 columns={[
@@ -132,7 +132,7 @@ export function Holds(): JSX.Element {
                     "Items",
                     (hold) => (
                       <>
-                        {linesText(hold)}
+                        {orderLinesSummary(hold)}
                         {hold.offer && <small>offered from the waiting list</small>}
                       </>
                     ),
@@ -142,9 +142,9 @@ export function Holds(): JSX.Element {
                   mayRelease && [
                     "Actions",
                     (hold) => (
-                      <Release
+                      <ReleaseHoldsDialog
                         label="Release"
-                        title={`Release ${linesText(hold)}`}
+                        title={`Release ${orderLinesSummary(hold)}`}
                         filter={{ ids: [hold.id] }}
                       />
                     ),
@@ -155,7 +155,7 @@ export function Holds(): JSX.Element {
             </Section>
           </>
         )}
-      </Await>
+      </WhenLoaded>
     </div>
   );
 }

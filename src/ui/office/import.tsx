@@ -8,18 +8,18 @@ import { formatInteger, plural } from "../shared/format.ts";
 import { useLoaded } from "../shared/market-data.ts";
 import { ActionButton, Section, Select } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import { type Api, RequestRefusedError, useOffice, useRead } from "./office.ts";
-import { Await, Badge, DescriptionList, Heading, List } from "./pieces.tsx";
+import { type Api, RequestRefusedError, useApiGet, useOffice } from "./office.ts";
+import { Badge, DataTable, DescriptionList, Heading, WhenLoaded } from "./pieces.tsx";
 
-type Plan = Api["Imported"];
-type Row = Plan["changes"][number];
-type Choices = Readonly<Record<string, string>>;
+type ImportPlan = Api["Imported"];
+type PlannedChange = ImportPlan["changes"][number];
+type StringsByName = Readonly<Record<string, string>>;
 
 /**
  * The item fields that the user can always map to a column, with their labels. Other fields appear only if the file has
  * them.
  */
-const usualColumns: Choices = {
+const standardColumnLabels: StringsByName = {
   name: "Name",
   sku: "SKU",
   price: "Price",
@@ -33,7 +33,7 @@ const usualColumns: Choices = {
 const fileBytesMax = 64 * 1024 * 1024;
 const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
 
-function Remarks({ plan }: { readonly plan: Plan }): JSX.Element {
+function ImportProblemList({ plan }: { readonly plan: ImportPlan }): JSX.Element {
   const remark = (tone: string, line: number | undefined, message: string): JSX.Element => (
     <li class={tone}>
       {line === undefined ? "" : `Line ${line}: `}
@@ -54,7 +54,7 @@ function Remarks({ plan }: { readonly plan: Plan }): JSX.Element {
  * Describes the changes that an imported row makes to an existing item, except the price, which the preview shows
  * separately.
  */
-function otherChanges({ kind, values }: Row): string {
+function nonPriceChangesText({ kind, values }: PlannedChange): string {
   if (kind === "added") return "";
   return Object.entries(values)
     .filter(([name]) => name !== "priceMinor")
@@ -68,12 +68,18 @@ function otherChanges({ kind, values }: Row): string {
     .join("; ");
 }
 
-function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<void> }): JSX.Element {
+function ImportPreview({
+  plan,
+  carryOut,
+}: {
+  readonly plan: ImportPlan;
+  carryOut(): Promise<void>;
+}): JSX.Element {
   const { money } = useOffice();
   const { added, changed, problemCount, keptStocks } = plan;
   const value =
     (name: string, write: (value: number) => string) =>
-    ({ values }: Row) =>
+    ({ values }: PlannedChange) =>
       typeof values[name] === "number" ? write(values[name]) : "";
   const isPossible = problemCount === 0 && added + changed > 0;
   return (
@@ -110,8 +116,8 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
           count, change “Stock of existing items” above.
         </p>
       )}
-      <Remarks plan={plan} />
-      <List<Row>
+      <ImportProblemList plan={plan} />
+      <DataTable<PlannedChange>
         label="The first changes"
         rows={plan.changes}
         empty={problemCount > 0 ? "" : "The file changes nothing."}
@@ -121,7 +127,7 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
             (row) => (
               <>
                 {row.name}
-                <small>{otherChanges(row)}</small>
+                <small>{nonPriceChangesText(row)}</small>
               </>
             ),
           ],
@@ -137,19 +143,19 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
 
 function FileImport({ file }: { readonly file: File }): JSX.Element {
   const { request, done, go } = useOffice();
-  const [settings, setSettings] = useState<Choices>({ similar: "ask" });
-  const [assigned, setAssigned] = useState<Choices>({});
-  const [latest, setLatest] = useState<Pick<Plan, "columns" | "ignoredColumns" | "format">>();
+  const [settings, setSettings] = useState<StringsByName>({ similar: "ask" });
+  const [assigned, setAssigned] = useState<StringsByName>({});
+  const [latest, setLatest] = useState<Pick<ImportPlan, "columns" | "ignoredColumns" | "format">>();
   const sending = useRef<Promise<unknown>>(Promise.resolve());
-  const { data: locations = [] } = useRead<readonly Api["Location"][]>("locations");
+  const { data: locations = [] } = useApiGet<readonly Api["Location"][]>("locations");
   const query = new URLSearchParams([
     ...Object.entries(settings).filter(([, value]) => value !== ""),
     ...Object.entries(assigned).map(([name, title]) => ["column", `${name}=${title}`]),
   ]);
-  const send = async (dryRun: boolean): Promise<Plan> => {
+  const send = async (dryRun: boolean): Promise<ImportPlan> => {
     const path = `items/import?dryRun=${dryRun}${query.size > 0 ? "&" : ""}${query}`;
     // Wait for the previous upload, because a front-end processes only one import file at a time.
-    const reply = sending.current.then(() => request<Plan>("POST", path, file));
+    const reply = sending.current.then(() => request<ImportPlan>("POST", path, file));
     sending.current = reply.catch(() => {});
     return (await reply).data;
   };
@@ -188,7 +194,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
   const assign = (name: string): JSX.Element => (
     <Select
       key={name}
-      label={usualColumns[name] ?? name}
+      label={standardColumnLabels[name] ?? name}
       value={assigned[name] ?? columns[name] ?? ""}
       options={[["", "none"], ...titles]}
       choose={(title) => setAssigned({ ...assigned, [name]: title })}
@@ -200,7 +206,9 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
         title={`Which column of ${file.name} has what`}
         aside={latest && latest.format !== "table" && `recognised as ${latest.format}`}
       >
-        {latest && <div class="choices">{Object.keys({ ...usualColumns, ...columns }).map(assign)}</div>}
+        {latest && (
+          <div class="choices">{Object.keys({ ...standardColumnLabels, ...columns }).map(assign)}</div>
+        )}
         <div class="choices">
           {setting("Stock of existing items", "setStock", [
             ["", "keep it"],
@@ -231,12 +239,12 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
           )}
         </div>
       </Section>
-      <Await loaded={preview}>{(plan) => <Preview plan={plan} carryOut={carryOut} />}</Await>
+      <WhenLoaded loaded={preview}>{(plan) => <ImportPreview plan={plan} carryOut={carryOut} />}</WhenLoaded>
     </div>
   );
 }
 
-export function Import(): JSX.Element {
+export function ImportScreen(): JSX.Element {
   const [chosen, setChosen] = useState<{ readonly file: File | undefined; readonly key: number }>();
   const choose = async (input: HTMLInputElement): Promise<void> => {
     const [file] = input.files ?? [];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changeOf } from "./item-change.ts";
+import { itemChangeBody } from "./item-change.ts";
 
 test("the item form's edited fields are converted to a request body, with null for each emptied field", () => {
   const typed = {
@@ -9,7 +9,7 @@ test("the item form's edited fields are converted to a request body, with null f
     uses: "4 x Seat\n2 Euro coin",
     maxPerOrder: "2",
   };
-  assert.deepEqual(changeOf({ ...typed, retired: "", product: "" }, 2), {
+  assert.deepEqual(itemChangeBody({ ...typed, retired: "", product: "" }, 2), {
     priceMinor: 350,
     options: { size: "42", fit: "a: b" },
     uses: [
@@ -20,6 +20,6 @@ test("the item form's edited fields are converted to a request body, with null f
     retired: null,
     product: null,
   });
-  assert.throws(() => changeOf({ price: "1,234" }, 2), /such as 12\.00/);
-  assert.throws(() => changeOf({ options: "42" }, 2), /with a colon/);
+  assert.throws(() => itemChangeBody({ price: "1,234" }, 2), /such as 12\.00/);
+  assert.throws(() => itemChangeBody({ options: "42" }, 2), /with a colon/);
 });

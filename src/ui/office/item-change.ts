@@ -1,6 +1,6 @@
-import { amountOf, linesOf, unitsOfLine, type Values } from "./form-values.ts";
+import { type FormValues, nonEmptyLines, parseAmountField, parseUnitsAndName } from "./form-values.ts";
 
-function optionOf(line: string): readonly [string, string] {
+function parseOptionLine(line: string): readonly [string, string] {
   const [, name, value] = /^(.+?)\s*:\s*(.+)$/.exec(line) ?? [];
   if (name === undefined || value === undefined)
     throw new Error(`Write the option “${line}” with a colon, such as “size: 42”.`);
@@ -11,12 +11,12 @@ function optionOf(line: string): readonly [string, string] {
  * Builds the request body for an item from the edited form fields. An emptied field becomes `null`, which removes the
  * value. Invalid input throws an error to show to the user.
  */
-export function changeOf(edited: Values, decimals: number): object {
+export function itemChangeBody(edited: FormValues, decimals: number): object {
   const change = ([name, text]: readonly [string, string]): readonly [string, unknown] => {
-    if (name === "price") return ["priceMinor", amountOf(name, text, decimals)];
-    if (name === "options") return [name, Object.fromEntries(linesOf(text).map(optionOf))];
+    if (name === "price") return ["priceMinor", parseAmountField(name, text, decimals)];
+    if (name === "options") return [name, Object.fromEntries(nonEmptyLines(text).map(parseOptionLine))];
     if (text === "") return [name, null];
-    if (name === "uses") return [name, linesOf(text).map(unitsOfLine)];
+    if (name === "uses") return [name, nonEmptyLines(text).map(parseUnitsAndName)];
     if (["retired", "hidden", "requiresShipping", "coversBundles"].includes(name)) return [name, true];
     if (name.startsWith("available")) return [name, new Date(text).toISOString()];
     return [name, name === "quantity" || name.startsWith("max") ? Number(text) : text];

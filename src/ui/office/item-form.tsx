@@ -1,12 +1,12 @@
 /** The form fields for editing items and products. */
 import type { JSX } from "preact";
-import { localTime } from "./days.ts";
+import { toDateTimeInputValue } from "./days.ts";
 import { Field } from "./forms.tsx";
 import { type Api, useOffice } from "./office.ts";
 
-type Terms = NonNullable<Api["Item"]["productTerms"]>;
+type TermsOfSale = NonNullable<Api["Item"]["productTerms"]>;
 
-export function TermFields({ terms }: { readonly terms: Terms }): JSX.Element {
+export function TermsOfSaleFields({ terms }: { readonly terms: TermsOfSale }): JSX.Element {
   return (
     <>
       <Field
@@ -27,13 +27,13 @@ export function TermFields({ terms }: { readonly terms: Terms }): JSX.Element {
         label="On sale from"
         name="availableFrom"
         type="datetime-local"
-        value={localTime(terms.availableFrom)}
+        value={toDateTimeInputValue(terms.availableFrom)}
       />
       <Field
         label="On sale until"
         name="availableUntil"
         type="datetime-local"
-        value={localTime(terms.availableUntil)}
+        value={toDateTimeInputValue(terms.availableUntil)}
       />
       <Field
         label="Cover bundles: these limits and dates also apply to what uses it"
@@ -105,7 +105,7 @@ export function ItemFields({ item }: { readonly item: Partial<Api["Item"]> }): J
           The terms below include those of the used items that cover bundles. To lift those, edit these items.
         </p>
       )}
-      <TermFields terms={item} />
+      <TermsOfSaleFields terms={item} />
       <Field
         label="Requires shipping: sold units stay on hand until they are fulfilled"
         name="requiresShipping"

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { latestChanges, movedUnits } from "./item-history.ts";
+import { movedUnitsText, readLatestItemChanges } from "./item-history.ts";
 import { type Request, RequestRefusedError } from "./office.ts";
 
 test("an item's 50 latest changes are found in fewer than 65 feed requests, even if the item was long inactive or the market was restored", async () => {
@@ -25,7 +25,7 @@ test("an item's 50 latest changes are found in fewer than 65 feed requests, even
       const next = data[999] ?? end;
       return { data: data.map((position) => ({ position })), next: `${next}`, position: next };
     }) as Request;
-    const { changes, isAll } = await latestChanges(request, "a", end);
+    const { changes, isAll } = await readLatestItemChanges(request, "a", end);
     assert.deepEqual(
       changes.map(({ position }) => position),
       positions.toReversed().slice(0, 50),
@@ -41,5 +41,8 @@ test("the units that a change moved are summed over all of one item's lines and 
     { id: 2, quantity: -5 },
     { id: 1, quantity: -1, held: 1, location: "north" },
   ];
-  assert.deepEqual([movedUnits({ stock }, 1, "quantity"), movedUnits({ stock }, 1, "held")], ["-3", "+3"]);
+  assert.deepEqual(
+    [movedUnitsText({ stock }, 1, "quantity"), movedUnitsText({ stock }, 1, "held")],
+    ["-3", "+3"],
+  );
 });

@@ -24,21 +24,21 @@ export interface FeedChange {
   readonly original?: Pick<FeedChange, "kind" | "order" | "returned" | "fulfillment" | "refund">;
 }
 
-export const asOriginal = (change: FeedChange): FeedChange => ({ ...change, ...change.original });
+export const unwrapCarriedChange = (change: FeedChange): FeedChange => ({ ...change, ...change.original });
 
-const shownMax = 50;
+const shownChangesMax = 50;
 /**
  * Limits of the backward search through the change feed. The first range spans `positions` log positions, and grows or
  * shrinks by the factor `growth`. A range that needs more than `pages` pages is shrunk. The search ends after
  * `requests` requests.
  */
-const searchLimits = { positions: 2_000, growth: 4, pages: 4, requests: 60 } as const;
+const feedSearchLimits = { positions: 2_000, growth: 4, pages: 4, requests: 60 } as const;
 
 /**
  * Returns the item's most recent changes up to log position `end`, newest first. The change feed can only be read
  * forwards, so this reads successively older ranges of positions. `isAll` is true if no older changes exist.
  */
-export async function latestChanges(
+export async function readLatestItemChanges(
   request: Request,
   name: string,
   end: number,
@@ -52,7 +52,7 @@ export async function latestChanges(
     const found: FeedChange[] = [];
     let [from, after, pages] = [start, start, 0];
     for (; after < high; requests++) {
-      if (pages++ === searchLimits.pages) return undefined;
+      if (pages++ === feedSearchLimits.pages) return undefined;
       try {
         const { data, next } = await request<readonly FeedChange[]>(
           "GET",
@@ -68,22 +68,26 @@ export async function latestChanges(
     return { found, from, isQuick: pages === 1 };
   };
   const changes: FeedChange[] = [];
-  let [high, width]: [number, number] = [end, searchLimits.positions];
-  while (high > 0 && changes.length < shownMax && requests < searchLimits.requests) {
+  let [high, width]: [number, number] = [end, feedSearchLimits.positions];
+  while (high > 0 && changes.length < shownChangesMax && requests < feedSearchLimits.requests) {
     const start = Math.max(0, high - width);
     const window = await readWindow(start, high);
-    if (window === undefined) width = Math.ceil((high - start) / searchLimits.growth);
+    if (window === undefined) width = Math.ceil((high - start) / feedSearchLimits.growth);
     else {
       changes.push(...window.found.reverse());
       high = window.from;
-      width = high < start ? searchLimits.positions : width * (window.isQuick ? searchLimits.growth : 1);
+      width =
+        high < start ? feedSearchLimits.positions : width * (window.isQuick ? feedSearchLimits.growth : 1);
     }
   }
-  return { changes: changes.slice(0, shownMax), isAll: high === 0 && changes.length <= shownMax };
+  return {
+    changes: changes.slice(0, shownChangesMax),
+    isAll: high === 0 && changes.length <= shownChangesMax,
+  };
 }
 
 /** Formats the signed number of units by which a change moved one item, summed over all lines and locations. */
-export function movedUnits(
+export function movedUnitsText(
   { stock }: Pick<FeedChange, "stock">,
   item: number,
   field: "quantity" | "held" | "committed",

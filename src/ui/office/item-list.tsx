@@ -3,42 +3,42 @@ import type { ComponentChildren, JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import type { Values } from "./form-values.ts";
-import { DialogButton, Field, Filters } from "./forms.tsx";
-import { changeOf } from "./item-change.ts";
-import { ItemFields, TermFields } from "./item-form.tsx";
-import { type Api, useList, useOffice, useRead, useReloadedOnChange, withQuery } from "./office.ts";
+import type { FormValues } from "./form-values.ts";
+import { DialogButton, Field, FilterForm } from "./forms.tsx";
+import { itemChangeBody } from "./item-change.ts";
+import { ItemFields, TermsOfSaleFields } from "./item-form.tsx";
+import { type Api, useApiGet, useApiList, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 import {
-  Await,
   Badge,
+  DataTable,
   DescriptionList,
   ExportButton,
   Heading,
   Link,
-  List,
   markedItemLink,
+  type NameValuePairs,
   Pager,
-  type Pairs,
+  WhenLoaded,
 } from "./pieces.tsx";
-import { NewSale } from "./sales.tsx";
+import { NewSaleDialog } from "./sales.tsx";
 
 type Item = Api["Item"];
 
-export const lowStock = 5;
-const pageRows = 50;
+export const lowStockThreshold = 5;
+const rowsPerPage = 50;
 const refreshMs = 10_000;
 
-export const unitsOf = ({ quantity }: Item): ComponentChildren =>
+export const renderAvailableUnits = ({ quantity }: Item): ComponentChildren =>
   quantity === 0 ? (
     <Badge status="sold out" />
   ) : (
-    <span class={quantity <= lowStock ? "odd" : ""}>{formatInteger(quantity)}</span>
+    <span class={quantity <= lowStockThreshold ? "odd" : ""}>{formatInteger(quantity)}</span>
   );
 
 export const productLink = (product: string | undefined): ComponentChildren =>
   product && <Link to={withQuery("/items", { product })}>{product}</Link>;
 
-export const termPairs = (terms: NonNullable<Item["productTerms"]>): Pairs => [
+export const termsOfSaleRows = (terms: NonNullable<Item["productTerms"]>): NameValuePairs => [
   ["Most in one order", terms.maxPerOrder],
   ["Most for one customer", terms.maxPerCustomer],
   ["On sale from", terms.availableFrom && formatDateTime(terms.availableFrom)],
@@ -48,15 +48,15 @@ export const termPairs = (terms: NonNullable<Item["productTerms"]>): Pairs => [
   ["Hidden", terms.hidden && "Buyers cannot see it, nor can strangers unless the market is open"],
 ];
 
-function ProductTerms({ name }: { readonly name: string }): JSX.Element {
+function ProductTermsOfSale({ name }: { readonly name: string }): JSX.Element {
   const { request, may, go } = useOffice();
   const path = `product-groups/${encodeURIComponent(name)}`;
-  const product = useRead<Api["Product"]>(path);
-  const run = async (_: Values, edited: Values): Promise<string> => {
-    await request("PATCH", path, changeOf(edited, 0));
+  const product = useApiGet<Api["Product"]>(path);
+  const run = async (_: FormValues, edited: FormValues): Promise<string> => {
+    await request("PATCH", path, itemChangeBody(edited, 0));
     return `The terms of ${name} are saved.`;
   };
-  const rename = async (values: Values): Promise<string> => {
+  const rename = async (values: FormValues): Promise<string> => {
     const { data } = await request<Api["Product"]>("PATCH", path, { name: values.name });
     go(withQuery("/items", { product: data.name }));
     return `${name} is now called ${data.name}.`;
@@ -68,15 +68,17 @@ function ProductTerms({ name }: { readonly name: string }): JSX.Element {
         <Field label="Name" name="name" value={name} required />
       </DialogButton>
       <DialogButton label="Edit the terms" submit="Save" run={run}>
-        <TermFields terms={product.data} />
+        <TermsOfSaleFields terms={product.data} />
       </DialogButton>
     </div>
   );
   return (
     <Section title="Terms of all variants together" aside={edit}>
-      <Await loaded={product}>
-        {(data) => <DescriptionList kind="facts" pairs={[["Variants", data.variants], ...termPairs(data)]} />}
-      </Await>
+      <WhenLoaded loaded={product}>
+        {(data) => (
+          <DescriptionList kind="facts" pairs={[["Variants", data.variants], ...termsOfSaleRows(data)]} />
+        )}
+      </WhenLoaded>
     </Section>
   );
 }
@@ -84,11 +86,11 @@ function ProductTerms({ name }: { readonly name: string }): JSX.Element {
 export function ItemList(): JSX.Element {
   const { query, money, may, request, go, caller } = useOffice();
   const { q, sku, product, sort, show, after } = Object.fromEntries(query);
-  const shownOnly = { low: { maxQuantity: lowStock }, retired: { retired: "true" } }[show ?? ""];
-  const filters = { q, product, sort, ...shownOnly, limit: pageRows };
-  const list = useList<Item>(
+  const shownOnly = { low: { maxQuantity: lowStockThreshold }, retired: { retired: "true" } }[show ?? ""];
+  const filters = { q, product, sort, ...shownOnly, limit: rowsPerPage };
+  const list = useApiList<Item>(
     (next = after) => withQuery("items", sku ? { sku } : { ...filters, after: next }),
-    pageRows,
+    rowsPerPage,
     refreshMs,
   );
   const { data: defaults } = useReloadedOnChange("defaults", async () =>
@@ -99,20 +101,20 @@ export function ItemList(): JSX.Element {
     `variants of ${product}`,
     async (): Promise<Partial<Item>> => {
       if (!product) return {};
-      const { data } = await request<Item[]>("GET", withQuery("items", { product, limit: pageRows }));
+      const { data } = await request<Item[]>("GET", withQuery("items", { product, limit: rowsPerPage }));
       return {
         product,
         ...(data.length > 0 && { requiresShipping: data.some((item) => item.requiresShipping) }),
       };
     },
   );
-  const add = async (values: Values): Promise<string> => {
+  const add = async (values: FormValues): Promise<string> => {
     const given = Object.fromEntries(Object.entries(values).filter(([, text]) => text !== ""));
     const body = {
       ...(given.uses === undefined && { quantity: 0 }),
       ...(defaults?.requiresShipping && { requiresShipping: false }),
       ...(defaults?.coversBundles && { coversBundles: false }),
-      ...changeOf(given, caller.decimals),
+      ...itemChangeBody(given, caller.decimals),
     };
     const { data } = await request<Item>("POST", "items", body);
     go(`/items/${data.id}`);
@@ -132,17 +134,17 @@ export function ItemList(): JSX.Element {
           </DialogButton>
         )}
         {product ? (
-          <NewSale product={product} />
+          <NewSaleDialog product={product} />
         ) : (
           may("read", "stock") && (
             <ExportButton label="Export all items" file="items.csv" path="items?format=csv" />
           )
         )}
       </Heading>
-      {product && <ProductTerms name={product} />}
+      {product && <ProductTermsOfSale name={product} />}
       <div class="card">
         {!product && (
-          <Filters
+          <FilterForm
             path="/items"
             fields={[
               { label: "Name or title", name: "q" },
@@ -169,10 +171,10 @@ export function ItemList(): JSX.Element {
             ]}
           />
         )}
-        <Await loaded={list}>
+        <WhenLoaded loaded={list}>
           {({ rows, next }) => (
             <>
-              <List<Item>
+              <DataTable<Item>
                 label="Items"
                 rows={rows}
                 empty={
@@ -196,7 +198,7 @@ export function ItemList(): JSX.Element {
                     ],
                   rows.some((item) => item.sku) && ["SKU", (item) => item.sku, "wraps extra"],
                   ["Price", ({ priceMinor }) => money(priceMinor), "number"],
-                  ["Available", unitsOf, "number"],
+                  ["Available", renderAvailableUnits, "number"],
                   ["Held", ({ held }) => formatInteger(held), "number extra"],
                   ["Sold", ({ unitsSold = 0 }) => formatInteger(unitsSold), "number extra"],
                 ]}
@@ -204,7 +206,7 @@ export function ItemList(): JSX.Element {
               <Pager path="/items" cursor="after" next={next} />
             </>
           )}
-        </Await>
+        </WhenLoaded>
       </div>
     </div>
   );

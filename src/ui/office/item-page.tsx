@@ -4,35 +4,42 @@
 import type { JSX } from "preact";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
-import { noteOf, type Values } from "./form-values.ts";
+import { type FormValues, noteFromForm } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
-import { changeOf } from "./item-change.ts";
+import { itemChangeBody } from "./item-change.ts";
 import { ItemFields } from "./item-form.tsx";
-import { productLink, termPairs, unitsOf } from "./item-list.tsx";
-import { Movements } from "./movements.tsx";
-import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
-import { Await, DescriptionList, Heading, itemLink, Link, List } from "./pieces.tsx";
+import { productLink, renderAvailableUnits, termsOfSaleRows } from "./item-list.tsx";
+import { StockMovements } from "./movements.tsx";
+import { type Api, useApiGet, useApiList, useOffice, withQuery } from "./office.ts";
+import { DataTable, DescriptionList, Heading, itemLink, Link, WhenLoaded } from "./pieces.tsx";
 import { SaleWarnings } from "./sale-warnings.tsx";
-import { NewSale } from "./sales.tsx";
+import { NewSaleDialog } from "./sales.tsx";
 
 type Item = Api["Item"];
-type Stock = Api["LocationStock"];
+type LocationStock = Api["LocationStock"];
 
 const refreshMs = 5_000;
 
 /** The item's own stock at each location. Empty for a bundle that has no stock apart from its components. */
-function ownStocks({ locations, uses, ownQuantity, quantity, held, committed = 0 }: Item): readonly Stock[] {
+function ownStockByLocation({
+  locations,
+  uses,
+  ownQuantity,
+  quantity,
+  held,
+  committed = 0,
+}: Item): readonly LocationStock[] {
   const own = uses === undefined ? quantity : ownQuantity;
   return locations ?? (own === undefined ? [] : [{ name: "default", quantity: own, held, committed }]);
 }
 
-const onHandOf = ({ quantity = 0, held = 0, committed = 0 }: Partial<Stock> = {}): number =>
+const unitsOnHand = ({ quantity = 0, held = 0, committed = 0 }: Partial<LocationStock> = {}): number =>
   quantity + held + committed;
 
 function StockActions({ item }: { readonly item: Item }): JSX.Element {
   const { request } = useOffice();
-  const { data: locations = [] } = useRead<readonly Api["Location"][]>("locations");
-  const stocks = ownStocks(item);
+  const { data: locations = [] } = useApiGet<readonly Api["Location"][]>("locations");
+  const stocks = ownStockByLocation(item);
   const choice = (label: string, name: string, value = stocks[0]?.name): JSX.Element | false =>
     locations.length > 1 && (
       <Field
@@ -42,30 +49,30 @@ function StockActions({ item }: { readonly item: Item }): JSX.Element {
         options={locations.map((each) => [each.name, each.name] as const)}
       />
     );
-  const change = async (values: Values, body: object): Promise<string> => {
+  const change = async (values: FormValues, body: object): Promise<string> => {
     const { location } = values;
     const { data } = await request<Item>("PATCH", `items/${item.id}`, {
       ...body,
       location,
-      ...noteOf(values),
+      ...noteFromForm(values),
     });
     return `${item.name} has ${plural(data.quantity, "available unit")} now.`;
   };
-  const expected = ({ location = "default" }: Values): number =>
-    onHandOf(stocks.find(({ name }) => name === location));
-  const count = (values: Values): Promise<string> =>
+  const expected = ({ location = "default" }: FormValues): number =>
+    unitsOnHand(stocks.find(({ name }) => name === location));
+  const count = (values: FormValues): Promise<string> =>
     change(values, { onHand: Number(values.units), expected: expected(values) });
-  const difference = (values: Values): string => {
+  const difference = (values: FormValues): string => {
     const more = Number(values.units) - expected(values);
     if (values.units === "") return "";
     return `Expected: ${formatInteger(expected(values))}. ${more === 0 ? "The count matches." : `Saving ${more > 0 ? "adds" : "removes"} ${plural(Math.abs(more), "available unit")}.`}`;
   };
-  const transfer = async ({ from, to, units, ...values }: Values): Promise<string> => {
+  const transfer = async ({ from, to, units, ...values }: FormValues): Promise<string> => {
     await request("POST", "transfers", {
       from,
       to,
       lines: [{ id: item.id, quantity: Number(units) }],
-      ...noteOf(values),
+      ...noteFromForm(values),
     });
     return `${plural(Number(units), "unit")} moved from ${from} to ${to}.`;
   };
@@ -103,14 +110,14 @@ function StockActions({ item }: { readonly item: Item }): JSX.Element {
   );
 }
 
-const missedOrdersShownMax = 50;
+const ordersWithoutShippingShownMax = 50;
 
 /** Lists the orders placed before the item was marked as requiring shipping, which the "To ship" screen omits. */
-function MissedOrders({ item }: { readonly item: Item }): JSX.Element | null {
+function OrdersWithoutShipping({ item }: { readonly item: Item }): JSX.Element | null {
   const filter = { uses: item.name, shippingMissed: "true" };
-  const { data } = useList<Api["Order"]>(
-    (before) => withQuery("orders", { ...filter, limit: missedOrdersShownMax, before }),
-    missedOrdersShownMax,
+  const { data } = useApiList<Api["Order"]>(
+    (before) => withQuery("orders", { ...filter, limit: ordersWithoutShippingShownMax, before }),
+    ordersWithoutShippingShownMax,
   );
   if (!data?.rows.length) return null;
   return (
@@ -133,10 +140,10 @@ function MissedOrders({ item }: { readonly item: Item }): JSX.Element | null {
   );
 }
 
-function Details({ item }: { readonly item: Item }): JSX.Element {
+function ItemDetails({ item }: { readonly item: Item }): JSX.Element {
   const { money, may } = useOffice();
   const { name, options = {}, uses } = item;
-  const stocks = ownStocks(item);
+  const stocks = ownStockByLocation(item);
   const lists = { orders: "/orders", holds: "/holds", "waiting list": "/waiting" };
   return (
     <div class="stack">
@@ -145,7 +152,7 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
           kind="figures"
           pairs={[
             ["Price", money(item.priceMinor)],
-            ["Available", unitsOf(item)],
+            ["Available", renderAvailableUnits(item)],
             ["Held", formatInteger(item.held)],
             ["Sold", formatInteger(item.unitsSold ?? 0)],
           ]}
@@ -168,7 +175,7 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
               "Each unit uses",
               uses?.map((used, i) => [i > 0 && ", ", `${formatInteger(used.units)} × `, itemLink(used)]),
             ],
-            ...termPairs(item),
+            ...termsOfSaleRows(item),
             [
               "Product limit",
               (item.productTerms?.maxPerOrder ?? item.productTerms?.maxPerCustomer) &&
@@ -188,9 +195,9 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
           ]}
         />
       </div>
-      {item.requiresShipping && may("read") && <MissedOrders item={item} />}
+      {item.requiresShipping && may("read") && <OrdersWithoutShipping item={item} />}
       <Section title="Stock" aside={may("stock") && stocks.length > 0 && <StockActions item={item} />}>
-        <List<Stock>
+        <DataTable<LocationStock>
           label="Stock"
           rows={stocks}
           empty={
@@ -207,27 +214,31 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
               ({ committed = 0 }) => formatInteger(committed),
               "number",
             ],
-            item.committed !== undefined && ["On hand", (stock) => formatInteger(onHandOf(stock)), "number"],
+            item.committed !== undefined && [
+              "On hand",
+              (stock) => formatInteger(unitsOnHand(stock)),
+              "number",
+            ],
           ]}
         />
       </Section>
-      {may("read") && <Movements item={item} />}
+      {may("read") && <StockMovements item={item} />}
     </div>
   );
 }
 
 export function ItemPage({ id }: { readonly id: string }): JSX.Element {
   const { request, may, caller } = useOffice();
-  const loaded = useRead<Item>(`items/${id}`, refreshMs);
+  const loaded = useApiGet<Item>(`items/${id}`, refreshMs);
   const item = loaded.data;
-  const run = async ({ product = "", options = "" }: Values, edited: Values): Promise<string> => {
+  const run = async ({ product = "", options = "" }: FormValues, edited: FormValues): Promise<string> => {
     // The API requires a variant's `product` and `options` together, so send both if either was edited.
     const variant = (edited.product ?? edited.options) !== undefined &&
       product !== "" && { product, options };
     const { data } = await request<Item>(
       "PATCH",
       `items/${id}`,
-      changeOf({ ...edited, ...variant }, caller.decimals),
+      itemChangeBody({ ...edited, ...variant }, caller.decimals),
     );
     const missesOrders = edited.requiresShipping && data.unitsSold;
     return `${data.name} is saved.${missesOrders ? ' Its earlier orders do not appear under "To ship".' : ""}`;
@@ -240,10 +251,10 @@ export function ItemPage({ id }: { readonly id: string }): JSX.Element {
             <ItemFields item={item} />
           </DialogButton>
         )}
-        {item && <NewSale item={item.name} />}
+        {item && <NewSaleDialog item={item.name} />}
       </Heading>
       {item && <SaleWarnings item={item.id} />}
-      <Await loaded={loaded}>{(data) => <Details item={data} />}</Await>
+      <WhenLoaded loaded={loaded}>{(data) => <ItemDetails item={data} />}</WhenLoaded>
     </div>
   );
 }

@@ -3,14 +3,14 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import type { Values } from "./form-values.ts";
+import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
-import { type Api, type Scope, useOffice, useRead } from "./office.ts";
-import { Await, Badge, Heading, List, Secret } from "./pieces.tsx";
+import { type Api, type Scope, useApiGet, useOffice } from "./office.ts";
+import { Badge, DataTable, Heading, NewSecretCard, WhenLoaded } from "./pieces.tsx";
 
-type Key = Api["Key"];
+type ApiKey = Api["Key"];
 
-const scopes: Readonly<Record<Scope, string>> = {
+const scopeDescriptions: Readonly<Record<Scope, string>> = {
   read: "see orders, holds and figures",
   checkout: "order, return, cancel and release",
   stock: "change items, import, run sales",
@@ -18,7 +18,7 @@ const scopes: Readonly<Record<Scope, string>> = {
   admin: "everything, also keys and webhooks",
 };
 
-const kinds: Readonly<Record<Api["Access"]["kind"], string>> = {
+const accessKindDescriptions: Readonly<Record<Api["Access"]["kind"], string>> = {
   open: "Open: anybody can order, without paying",
   shop: "Shop: anybody can see items, but only your shop can order",
   private: "Private: strangers see nothing",
@@ -26,8 +26,8 @@ const kinds: Readonly<Record<Api["Access"]["kind"], string>> = {
 
 function AccessSettings(): JSX.Element {
   const { request } = useOffice();
-  const access = useRead<Api["Access"]>("access");
-  const run = async ({ kind }: Values, { figures }: Values): Promise<string> => {
+  const access = useApiGet<Api["Access"]>("access");
+  const run = async ({ kind }: FormValues, { figures }: FormValues): Promise<string> => {
     await request("PATCH", "access", {
       kind,
       ...(figures !== undefined && { hideSalesFigures: figures !== "" }),
@@ -36,7 +36,12 @@ function AccessSettings(): JSX.Element {
     return `The access is now ${kind}.${figures === undefined ? "" : ` Sales figures are ${shown}.`}`;
   };
   const choice = (
-    <Field label="Kind of access" name="kind" value={access.data?.kind} options={Object.entries(kinds)} />
+    <Field
+      label="Kind of access"
+      name="kind"
+      value={access.data?.kind}
+      options={Object.entries(accessKindDescriptions)}
+    />
   );
   return (
     <Section
@@ -55,18 +60,19 @@ function AccessSettings(): JSX.Element {
         )
       }
     >
-      <Await loaded={access}>
+      <WhenLoaded loaded={access}>
         {({ kind, hideSalesFigures }) => (
           <p class={kind === "open" ? "odd" : ""}>
-            {kinds[kind]}.{hideSalesFigures && kind !== "open" && " Sales figures are hidden."}
+            {accessKindDescriptions[kind]}.
+            {hideSalesFigures && kind !== "open" && " Sales figures are hidden."}
           </p>
         )}
-      </Await>
+      </WhenLoaded>
     </Section>
   );
 }
 
-function Revoke({ of, label }: { readonly of: Key; readonly label: string }): JSX.Element {
+function RevokeKeyDialog({ of, label }: { readonly of: ApiKey; readonly label: string }): JSX.Element {
   const { request, caller } = useOffice();
   const run = async (): Promise<string> => {
     await request("DELETE", `keys/${of.id}`);
@@ -89,28 +95,28 @@ function Revoke({ of, label }: { readonly of: Key; readonly label: string }): JS
   );
 }
 
-export function Keys(): JSX.Element {
+export function ApiKeysScreen(): JSX.Element {
   const { request, done, caller } = useOffice();
-  const keys = useRead<readonly Key[]>("keys");
+  const keys = useApiGet<readonly ApiKey[]>("keys");
   const [made, setMade] = useState<
-    Key & { readonly secret: string; readonly replaces: number | undefined }
+    ApiKey & { readonly secret: string; readonly replaces: number | undefined }
   >();
   const add = async (body: Api["NewKey"], replaces?: number): Promise<string> => {
-    const { data } = await request<Key & { secret: string }>("POST", "keys", body);
+    const { data } = await request<ApiKey & { secret: string }>("POST", "keys", body);
     setMade({ ...data, replaces });
     scrollTo(0, 0);
     return `The key ${data.name} (no. ${data.id}) is added.`;
   };
-  const addChosen = async ({ name = "", ...values }: Values): Promise<string> => {
-    const chosen = (Object.keys(scopes) as Scope[]).filter((scope) => values[scope]);
+  const addChosen = async ({ name = "", ...values }: FormValues): Promise<string> => {
+    const chosen = (Object.keys(scopeDescriptions) as Scope[]).filter((scope) => values[scope]);
     if (chosen.length === 0) throw new Error("The key has no permissions. Select at least one.");
     return await add({ name, scopes: chosen });
   };
-  const resume = async ({ id, name }: Key): Promise<void> => {
+  const resume = async ({ id, name }: ApiKey): Promise<void> => {
     await request("POST", `keys/${id}/resume`, {});
     done(`The key ${name} (no. ${id}) works again.`);
   };
-  const actions = (key: Key): JSX.Element | false =>
+  const actions = (key: ApiKey): JSX.Element | false =>
     key.status !== "revoked" && (
       <div class="row">
         {key.status === "suspended" && <ActionButton label="Resume" run={() => resume(key)} />}
@@ -125,7 +131,7 @@ export function Keys(): JSX.Element {
             is interrupted.
           </p>
         </DialogButton>
-        <Revoke of={key} label="Revoke" />
+        <RevokeKeyDialog of={key} label="Revoke" />
       </div>
     );
   const old = keys.data?.find(({ id, status }) => id === made?.replaces && status !== "revoked");
@@ -134,25 +140,25 @@ export function Keys(): JSX.Element {
       <Heading title="Keys">
         <DialogButton label="Add a key" submit="Add it" kind="primary" run={addChosen}>
           <Field label="Name" name="name" required hint="The person or program. The history shows it." />
-          {Object.entries(scopes).map(([name, text]) => (
+          {Object.entries(scopeDescriptions).map(([name, text]) => (
             <Field key={name} name={name} type="checkbox" label={`${name}: ${text}`} />
           ))}
         </DialogButton>
       </Heading>
       {made && (
-        <Secret title={`The secret of ${made.name} (no. ${made.id})`} secret={made.secret}>
+        <NewSecretCard title={`The secret of ${made.name} (no. ${made.id})`} secret={made.secret}>
           {old && (
             <div class="remedy">
               When the new key is in use:
-              <Revoke of={old} label="Revoke the old key" />
+              <RevokeKeyDialog of={old} label="Revoke the old key" />
             </div>
           )}
-        </Secret>
+        </NewSecretCard>
       )}
       <div class="card">
-        <Await loaded={keys}>
+        <WhenLoaded loaded={keys}>
           {(all) => (
-            <List<Key>
+            <DataTable<ApiKey>
               label="Keys"
               rows={all.toSorted((a, b) => Number(a.status === "revoked") - Number(b.status === "revoked"))}
               keyOf={({ id }) => id}
@@ -173,7 +179,7 @@ export function Keys(): JSX.Element {
               ]}
             />
           )}
-        </Await>
+        </WhenLoaded>
       </div>
       <AccessSettings />
     </div>

@@ -1,14 +1,14 @@
 /** The screen that manages stock locations. */
 import type { JSX } from "preact";
-import type { Values } from "./form-values.ts";
+import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
-import { type Api, useOffice, useRead } from "./office.ts";
-import { Await, Heading, List } from "./pieces.tsx";
+import { type Api, useApiGet, useOffice } from "./office.ts";
+import { DataTable, Heading, WhenLoaded } from "./pieces.tsx";
 
-export function Locations(): JSX.Element {
+export function LocationsScreen(): JSX.Element {
   const { request, may } = useOffice();
-  const locations = useRead<readonly Api["Location"][]>("locations");
-  const run = async ({ name, sells }: Values): Promise<string> => {
+  const locations = useApiGet<readonly Api["Location"][]>("locations");
+  const run = async ({ name, sells }: FormValues): Promise<string> => {
     await request("POST", "locations", { name, sells: sells !== "" });
     return `${name} is added.`;
   };
@@ -23,9 +23,9 @@ export function Locations(): JSX.Element {
         )}
       </Heading>
       <div class="card">
-        <Await loaded={locations}>
+        <WhenLoaded loaded={locations}>
           {(rows) => (
-            <List<Api["Location"]>
+            <DataTable<Api["Location"]>
               label="Locations"
               rows={rows}
               empty=""
@@ -35,7 +35,7 @@ export function Locations(): JSX.Element {
               ]}
             />
           )}
-        </Await>
+        </WhenLoaded>
         <p class="muted">Count and transfer units on the page of their item.</p>
       </div>
     </div>

@@ -5,35 +5,35 @@
  */
 import { type ComponentChildren, type JSX, render, type TargetedEvent } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { keyRefused } from "../model/plain-message.ts";
-import { Frame, startAtTop } from "../shared/frame.tsx";
+import { keyRefusedMessage } from "../model/plain-message.ts";
 import { useLoaded } from "../shared/market-data.ts";
+import { PageLayout, resetScrollAndFocus } from "../shared/page-layout.tsx";
 import { Field } from "./forms.tsx";
-import { marketApi } from "./market-requests.ts";
-import type { Addresses, Api } from "./office.ts";
-import { Await } from "./pieces.tsx";
-import { Sell, sellScreenAt, sellScreens } from "./sell.tsx";
+import { createMarketApi } from "./market-requests.ts";
+import type { Api, OfficeNavigation } from "./office.ts";
+import { WhenLoaded } from "./pieces.tsx";
+import { allowedSellScreens, SellArea, sellScreenAt } from "./sell.tsx";
 
 /** The API's base path. It is derived from the page's URL, because a reverse proxy may add a path prefix. */
-const base = location.pathname.replace(/(\/api)?(\/-)?\/office\/?$/, "/api/-/");
-const manual = base.replace("/api/-/", "/docs/back-office.md");
-const storageKey = `bazaar key for ${base}`;
+const apiBasePath = location.pathname.replace(/(\/api)?(\/-)?\/office\/?$/, "/api/-/");
+const manualUrl = apiBasePath.replace("/api/-/", "/docs/back-office.md");
+const sessionStorageKey = `bazaar key for ${apiBasePath}`;
 
 /**
  * A new tab gets the API key from the open tabs over this channel. So the key is never in a URL, and is gone once all
  * tabs close.
  */
-const tabs = new BroadcastChannel(storageKey);
+const tabChannel = new BroadcastChannel(sessionStorageKey);
 type TabMessage = "ask" | { readonly secret: string | null };
 
-const addresses: Addresses = {
+const fragmentNavigation: OfficeNavigation = {
   href: (place) => `#${place}`,
   go(place) {
     location.hash = place;
   },
 };
 
-const Welcome = ({ children }: { readonly children?: ComponentChildren }): JSX.Element => (
+const SignInCard = ({ children }: { readonly children?: ComponentChildren }): JSX.Element => (
   <main class="alone card">
     <h1>Bazaar back office</h1>
     {children}
@@ -49,19 +49,19 @@ function SignIn({
 }): JSX.Element {
   if (!isSecureContext)
     return (
-      <Welcome>
+      <SignInCard>
         <p>
           This connection is not encrypted, so others could read your key. Open this page with https://, which
           the market's operator can set up.
         </p>
-      </Welcome>
+      </SignInCard>
     );
   const onSubmit = (event: TargetedEvent<HTMLFormElement>): void => {
     event.preventDefault();
     signIn(`${new FormData(event.currentTarget).get("key")}`.replace(/[^!-~]/g, ""));
   };
   return (
-    <Welcome>
+    <SignInCard>
       <form class="stack" onSubmit={onSubmit}>
         <Field label="Your key" name="key" type="password" required hint="It begins with bzk_." />
         {failure && (
@@ -77,30 +77,41 @@ function SignIn({
         The market's operator makes the first key:{" "}
         <code>npx --no-install bazaar key add NAME --scope admin</code>
       </p>
-    </Welcome>
+    </SignInCard>
   );
 }
 
-function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: string): void }): JSX.Element {
+function SignedInApp({
+  secret,
+  signOut,
+}: {
+  readonly secret: string;
+  signOut(why: string): void;
+}): JSX.Element {
   const [place, setPlace] = useState(location.hash.slice(1) || "/");
   useEffect(() => {
     const moved = (): void => {
       setPlace(location.hash.slice(1) || "/");
-      startAtTop();
+      resetScrollAndFocus();
     };
     addEventListener("hashchange", moved);
     return () => removeEventListener("hashchange", moved);
   }, []);
-  const api = useMemo(() => marketApi(base, secret, (status) => status === 401 && signOut(keyRefused)), []);
+  const api = useMemo(
+    () => createMarketApi(apiBasePath, secret, (status) => status === 401 && signOut(keyRefusedMessage)),
+    [],
+  );
   const loaded = useLoaded(secret, async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
   // Check whether the manual is reachable before linking to it: a private market does not serve it.
-  const help = useLoaded("help", () => fetch(manual, { method: "HEAD", headers: { accept: "text/html" } }));
+  const help = useLoaded("help", () =>
+    fetch(manualUrl, { method: "HEAD", headers: { accept: "text/html" } }),
+  );
   const leave = (
     <button
       type="button"
       class="sign-out"
       onClick={() => {
-        tabs.postMessage({ secret: null });
+        tabChannel.postMessage({ secret: null });
         signOut("");
       }}
     >
@@ -110,21 +121,21 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
   const caller = loaded.data;
   if (caller === undefined)
     return (
-      <Welcome>
-        <Await loaded={loaded} />
+      <SignInCard>
+        <WhenLoaded loaded={loaded} />
         {leave}
-      </Welcome>
+      </SignInCard>
     );
   const current = sellScreenAt(place, caller.scopes).screen;
-  const links = sellScreens(caller.scopes).map((each) => ({
+  const links = allowedSellScreens(caller.scopes).map((each) => ({
     ...each,
-    href: addresses.href(each.path),
+    href: fragmentNavigation.href(each.path),
     isCurrent: each === current,
   }));
   const status = (
     <span class="signed-in">
       {help.data?.ok && (
-        <a href={manual} class="extra">
+        <a href={manualUrl} class="extra">
           Help
         </a>
       )}
@@ -133,41 +144,41 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
     </span>
   );
   return (
-    <Frame market={caller.market} areas={[{ title: "Sell", links }]} status={status}>
-      <Sell place={place} caller={caller} addresses={addresses} api={api} />
-    </Frame>
+    <PageLayout market={caller.market} areas={[{ title: "Sell", links }]} status={status}>
+      <SellArea place={place} caller={caller} addresses={fragmentNavigation} api={api} />
+    </PageLayout>
   );
 }
 
 function BackOffice(): JSX.Element {
   const [{ secret, failure }, setSession] = useState({
-    secret: sessionStorage.getItem(storageKey),
+    secret: sessionStorage.getItem(sessionStorageKey),
     failure: "",
   });
   const signIn = (given: string): void => {
-    sessionStorage.setItem(storageKey, given);
+    sessionStorage.setItem(sessionStorageKey, given);
     setSession({ secret: given, failure: "" });
   };
   const signOut = (why: string): void => {
-    sessionStorage.removeItem(storageKey);
+    sessionStorage.removeItem(sessionStorageKey);
     // The next user to sign in may not have permission for this screen.
-    if (why === "") addresses.go("/");
+    if (why === "") fragmentNavigation.go("/");
     setSession({ secret: null, failure: why });
   };
   useEffect(() => {
-    tabs.onmessage = ({ data }: MessageEvent<TabMessage>): void => {
-      const own = sessionStorage.getItem(storageKey);
+    tabChannel.onmessage = ({ data }: MessageEvent<TabMessage>): void => {
+      const own = sessionStorage.getItem(sessionStorageKey);
       if (data === "ask") {
-        if (own !== null) tabs.postMessage({ secret: own });
+        if (own !== null) tabChannel.postMessage({ secret: own });
       } else if (data.secret === null) signOut("");
       else if (own === null) signIn(data.secret);
     };
-    if (secret === null) tabs.postMessage("ask");
+    if (secret === null) tabChannel.postMessage("ask");
   }, []);
   return secret === null ? (
     <SignIn failure={failure} signIn={signIn} />
   ) : (
-    <SignedIn secret={secret} signOut={signOut} />
+    <SignedInApp secret={secret} signOut={signOut} />
   );
 }
 

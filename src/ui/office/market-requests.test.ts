@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { marketApi } from "./market-requests.ts";
+import { createMarketApi } from "./market-requests.ts";
 
 test("if a proxy answers a write request with its own error, the back office reports that the outcome is unknown", async (t) => {
   const statuses = [403, 408, 503];
@@ -8,7 +8,7 @@ test("if a proxy answers a write request with its own error, the back office rep
     const status = Number(statuses.pop());
     return Response.json({ error: { code: status, message: "No." } }, { status });
   });
-  const { request } = marketApi("/", "secret");
+  const { request } = createMarketApi("/", "secret");
   while (statuses.length > 0)
     await assert.rejects(request("POST", "orders/1/refund", {}), /not known whether this was done/);
 });
@@ -27,7 +27,7 @@ test("the back office retries a write with the same idempotency key until the ou
       },
     );
   });
-  const { request, beginAttempt } = marketApi("/", "secret");
+  const { request, beginAttempt } = createMarketApi("/", "secret");
   const end = beginAttempt();
   const send = () => request("POST", "orders/1/return", { lines: [] });
   await assert.rejects(send(), /not known whether this was done/);

@@ -7,7 +7,7 @@ import { type MarketApi, type Reply, RequestRefusedError } from "./office.ts";
  */
 const requestTimeoutMs = 15_000;
 
-function noAnswer(method: string, path: string, isFile: boolean): RequestRefusedError {
+function noAnswerError(method: string, path: string, isFile: boolean): RequestRefusedError {
   if (method === "GET" || path.includes("dryRun=true"))
     return new RequestRefusedError({ reason: "unavailable", message: "" });
   return new RequestRefusedError({ reason: isFile ? "import-unknown" : "outcome-unknown", message: "" });
@@ -17,7 +17,11 @@ function noAnswer(method: string, path: string, isFile: boolean): RequestRefused
  * Creates the API client. `base` is the URL of the market's `/api/-/`. `onRefusal` gets the status of each error
  * response.
  */
-export function marketApi(base: string, secret: string, onRefusal?: (status: number) => void): MarketApi {
+export function createMarketApi(
+  base: string,
+  secret: string,
+  onRefusal?: (status: number) => void,
+): MarketApi {
   /** The idempotency keys of writes whose outcome is still unknown, by method, path and body. See `beginAttempt`. */
   let unsettled: Map<string, string> | undefined;
   const request = async <Data>(method: string, path: string, body?: object): Promise<Reply<Data>> => {
@@ -38,16 +42,16 @@ export function marketApi(base: string, secret: string, onRefusal?: (status: num
         answer: isTable && got.ok ? { data: await got.blob() } : await got.json(),
       }))
       .catch(() => {
-        throw noAnswer(method, path, isFile);
+        throw noAnswerError(method, path, isFile);
       });
     // An error that is not Bazaar's comes from a proxy, which may already have forwarded the write: the outcome is
     // unknown.
     if (method !== "GET" && !response.ok && !isBazaarError(answer?.error, response.status))
-      throw noAnswer(method, path, isFile);
+      throw noAnswerError(method, path, isFile);
     if (response.status < 500 && response.status !== 429) keys?.delete(change);
     if (response.ok) return { ...answer, position: Number(response.headers.get("bazaar-position")) };
     onRefusal?.(response.status);
-    if (response.status >= 500 && response.status !== 503) throw noAnswer(method, path, isFile);
+    if (response.status >= 500 && response.status !== 503) throw noAnswerError(method, path, isFile);
     throw new RequestRefusedError(
       answer.error ?? { message: `The server answered with status ${response.status}.` },
     );

@@ -3,11 +3,16 @@
 import type { ComponentChildren, JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import { asOriginal, type FeedChange, latestChanges, movedUnits } from "./item-history.ts";
+import {
+  type FeedChange,
+  movedUnitsText,
+  readLatestItemChanges,
+  unwrapCarriedChange,
+} from "./item-history.ts";
 import { type Api, useOffice, useReloadedOnChange } from "./office.ts";
-import { Await, actorText, ExportButton, Link, List } from "./pieces.tsx";
+import { actorText, DataTable, ExportButton, Link, WhenLoaded } from "./pieces.tsx";
 
-const reasons: Readonly<Record<string, string>> = {
+const movementLabelsByKind: Readonly<Record<string, string>> = {
   "order-placed": "Ordered",
   "order-cancelled": "Cancelled",
   "units-returned": "Returned",
@@ -24,15 +29,15 @@ const reasons: Readonly<Record<string, string>> = {
   "hold-offered": "Offered to the waiting list",
 };
 
-function editName({ counted, stock }: FeedChange): string {
+function itemEditLabel({ counted, stock }: FeedChange): string {
   if (counted) return "Counted";
   return stock.some(({ quantity, aside }) => quantity || aside) ? "Stock adjusted" : "Details changed";
 }
 
-function reasonOf(change: FeedChange): ComponentChildren {
-  const { kind, order, hold, returned, fulfillment, transfer, note } = asOriginal(change);
+function renderMovementReason(change: FeedChange): ComponentChildren {
+  const { kind, order, hold, returned, fulfillment, transfer, note } = unwrapCarriedChange(change);
   const number = (order ?? returned ?? fulfillment)?.number;
-  const name = kind === "item-changed" ? editName(change) : (reasons[kind] ?? kind);
+  const name = kind === "item-changed" ? itemEditLabel(change) : (movementLabelsByKind[kind] ?? kind);
   const moved = transfer && `Moved from ${transfer.from} to ${transfer.to}`;
   return (
     <>
@@ -48,32 +53,36 @@ function reasonOf(change: FeedChange): ComponentChildren {
   );
 }
 
-export function Movements({ item: { id, name, committed } }: { readonly item: Api["Item"] }): JSX.Element {
+export function StockMovements({
+  item: { id, name, committed },
+}: {
+  readonly item: Api["Item"];
+}): JSX.Element {
   const { request } = useOffice();
   const changes = useReloadedOnChange(name, async () =>
-    latestChanges(request, name, (await request("GET", `items/${id}`)).position),
+    readLatestItemChanges(request, name, (await request("GET", `items/${id}`)).position),
   );
   const aside = (
     <ExportButton label="Export all stock movements" file="movements.csv" path="changes?format=csv" />
   );
   return (
     <Section title="Latest movements" aside={aside}>
-      <Await loaded={changes}>
+      <WhenLoaded loaded={changes}>
         {({ changes: rows, isAll }) => (
           <>
-            <List<FeedChange>
+            <DataTable<FeedChange>
               label="Movements, newest first"
               rows={rows}
               empty={isAll ? "Nothing has moved since the market was created." : "Nothing has moved lately."}
               columns={[
-                ["Activity", reasonOf],
+                ["Activity", renderMovementReason],
                 ["Date", ({ at }) => formatDateTime(at)],
                 ["By", ({ by }) => actorText(by), "wraps extra"],
-                ["Available", (change) => movedUnits(change, id, "quantity"), "number"],
-                ["Held", (change) => movedUnits(change, id, "held"), "number extra"],
+                ["Available", (change) => movedUnitsText(change, id, "quantity"), "number"],
+                ["Held", (change) => movedUnitsText(change, id, "held"), "number extra"],
                 committed !== undefined && [
                   "Committed",
-                  (change) => movedUnits(change, id, "committed"),
+                  (change) => movedUnitsText(change, id, "committed"),
                   "number extra",
                 ],
               ]}
@@ -81,7 +90,7 @@ export function Movements({ item: { id, name, committed } }: { readonly item: Ap
             {!isAll && <p class="muted">Older movements are in the export.</p>}
           </>
         )}
-      </Await>
+      </WhenLoaded>
     </Section>
   );
 }

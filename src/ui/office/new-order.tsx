@@ -1,24 +1,32 @@
 /** The dialog in which staff enter an order by hand. It shows the amounts for review before placing the order. */
 import type { JSX } from "preact";
-import type { Values } from "./form-values.ts";
-import { DialogButton, Field, type Review } from "./forms.tsx";
+import type { FormValues } from "./form-values.ts";
+import { DialogButton, type DialogReview, Field } from "./forms.tsx";
 import { type Api, useOffice } from "./office.ts";
-import { bodyOf, PurchaseFields, PurchaseSummary, readLines, totalOf } from "./purchase-form.tsx";
-import { adjustmentsOf } from "./quote.ts";
+import {
+  lookUpEnteredLines,
+  PurchaseFields,
+  PurchaseSummary,
+  purchaseRequestBody,
+  purchaseTotalMinor,
+} from "./purchase-form.tsx";
+import { computeAdjustments } from "./quote.ts";
 
-export function NewOrder(): JSX.Element {
+export function NewOrderDialog(): JSX.Element {
   const { request, caller, money, go } = useOffice();
-  const review = async (values: Values): Promise<Review> => {
+  const review = async (values: FormValues): Promise<DialogReview> => {
     const { reference, address } = values;
-    const lines = await readLines(request, values);
-    const purchase = { lines, adjustments: adjustmentsOf(lines, values, caller.decimals) };
+    const lines = await lookUpEnteredLines(request, values);
+    const purchase = { lines, adjustments: computeAdjustments(lines, values, caller.decimals) };
     const body = {
-      ...bodyOf(purchase, values),
+      ...purchaseRequestBody(purchase, values),
       ...(reference && { reference }),
       ...(address && { metadata: { address } }),
     };
     return {
-      summary: <PurchaseSummary {...purchase} ending={[["The customer pays", totalOf(purchase)]]} />,
+      summary: (
+        <PurchaseSummary {...purchase} ending={[["The customer pays", purchaseTotalMinor(purchase)]]} />
+      ),
       async run() {
         const { data } = await request<Api["Order"]>("POST", "orders", body);
         go(`/orders/${data.number}`);

@@ -7,7 +7,7 @@ import { useContext, useEffect, useRef } from "preact/hooks";
 import { present } from "../../lib/assert.ts";
 import type { ApiError } from "../model/plain-message.ts";
 import { plainMessage } from "../model/plain-message.ts";
-import { type Api, type Loaded, useLoaded } from "../shared/market-data.ts";
+import { type Api, type LoadState, useLoaded } from "../shared/market-data.ts";
 
 export type { Api };
 
@@ -52,14 +52,14 @@ export interface MarketApi {
 /**
  * Links to and navigates between back office screens. A `place` is a path with a query, such as `/orders?customer=ann`.
  */
-export interface Addresses {
+export interface OfficeNavigation {
   href(place: string): string;
   go(place: string): void;
   /** The address of the page that traces an order through the cluster. Only the console has that page. */
   trace?(order: number): string;
 }
 
-export interface Office extends Addresses, MarketApi {
+export interface Office extends OfficeNavigation, MarketApi {
   readonly caller: Api["Caller"];
   readonly query: URLSearchParams;
   /** The number of changes made from this page. Data hooks reload whenever it increases. */
@@ -89,7 +89,7 @@ export function useReloadedOnChange<Data>(
   key: string,
   load: () => Promise<Data>,
   everyMs?: number,
-): Loaded<Data> {
+): LoadState<Data> {
   const { changes } = useOffice();
   const loaded = useLoaded(key, load, everyMs);
   const seen = useRef(changes);
@@ -100,35 +100,35 @@ export function useReloadedOnChange<Data>(
   return loaded;
 }
 
-export function useRead<Data>(path: string, everyMs?: number): Loaded<Data> {
+export function useApiGet<Data>(path: string, everyMs?: number): LoadState<Data> {
   const { request } = useOffice();
   return useReloadedOnChange(path, async () => (await request<Data>("GET", path)).data, everyMs);
 }
 
-export interface Rows<Row> {
+export interface PagedRows<Row> {
   readonly rows: readonly Row[];
   readonly next: string | number | undefined;
 }
 
-const requestsMax = 20;
+const listRequestsMax = 20;
 
 /**
  * Loads pages of a list until it has `wanted` rows or the list ends. One request may not suffice, because the API can
  * return a short page even if more rows follow. `pathOf` builds each request's path from the previous page's `next`
  * cursor.
  */
-export function useList<Row>(
+export function useApiList<Row>(
   pathOf: (next?: string | number) => string,
   wanted: number,
   everyMs?: number,
-): Loaded<Rows<Row>> {
+): LoadState<PagedRows<Row>> {
   const { request } = useOffice();
-  const load = async (): Promise<Rows<Row>> => {
+  const load = async (): Promise<PagedRows<Row>> => {
     const rows: Row[] = [];
     for (let requests = 1, path = pathOf(); ; requests++) {
       const { data, next } = await request<readonly Row[]>("GET", path);
       rows.push(...data);
-      if (next === undefined || rows.length >= wanted || requests === requestsMax) return { rows, next };
+      if (next === undefined || rows.length >= wanted || requests === listRequestsMax) return { rows, next };
       path = pathOf(next);
     }
   };

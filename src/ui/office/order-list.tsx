@@ -1,32 +1,32 @@
 /** The back office's order list, newest first, with its search form. */
 import type { JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
-import { formatDateTime, formatShortDay, periodOf } from "./days.ts";
-import { Filters } from "./forms.tsx";
-import { NewOrder } from "./new-order.tsx";
-import { type Api, useList, useOffice, withQuery } from "./office.ts";
-import { Await, Badge, customerLink, ExportButton, Heading, Link, List, Pager } from "./pieces.tsx";
+import { formatDateTime, formatShortDay, periodQueryParams } from "./days.ts";
+import { FilterForm } from "./forms.tsx";
+import { NewOrderDialog } from "./new-order.tsx";
+import { type Api, useApiList, useOffice, withQuery } from "./office.ts";
+import { Badge, customerLink, DataTable, ExportButton, Heading, Link, Pager, WhenLoaded } from "./pieces.tsx";
 
 type Order = Api["Order"];
 
-const pageRows = 50;
+const rowsPerPage = 50;
 const refreshMs = 10_000;
 const listedLinesMax = 3;
 
-export const returnedUnitsOf = ({ returns = [] }: Order, line: number): number =>
+export const returnedUnitsOfLine = ({ returns = [] }: Order, line: number): number =>
   returns
     .flatMap(({ lines }) => lines)
     .reduce((sum, each) => sum + (each.line === line ? each.quantity : 0), 0);
 
-export function statusOf(order: Order): string {
+export function orderStatusLabel(order: Order): string {
   if (order.status === "cancelled") return "cancelled";
   if (order.returns === undefined) return order.type === "sell" ? "sold to us" : "placed";
-  return order.lines.every(({ quantity }, i) => returnedUnitsOf(order, i) === quantity)
+  return order.lines.every(({ quantity }, i) => returnedUnitsOfLine(order, i) === quantity)
     ? "returned"
     : "partly returned";
 }
 
-export function linesText({ lines }: Pick<Order, "lines">): string {
+export function orderLinesSummary({ lines }: Pick<Order, "lines">): string {
   const named = lines
     .slice(0, listedLinesMax)
     .map(({ quantity, name }) => `${formatInteger(quantity)} × ${name}`);
@@ -51,7 +51,7 @@ export function OrderTable({
 }): JSX.Element {
   const { money } = useOffice();
   return (
-    <List<Order>
+    <DataTable<Order>
       label="Orders"
       rows={rows}
       empty={empty}
@@ -68,8 +68,8 @@ export function OrderTable({
         ],
         ["Placed", ({ at }) => formatDateTime(at), "extra"],
         ["Customer", (order) => customerLink(order.customer)],
-        ["Items", linesText, "wraps extra"],
-        ["Status", (order) => <Badge status={statusOf(order)} />, "plain"],
+        ["Items", orderLinesSummary, "wraps extra"],
+        ["Status", (order) => <Badge status={orderStatusLabel(order)} />, "plain"],
         rows.some(({ fulfillment }) => fulfillment) && ["Fulfillment", fulfillmentBadge, "plain extra"],
         ["Total", ({ totalMinor, grandTotalMinor = totalMinor }) => money(grandTotalMinor), "number"],
       ]}
@@ -92,14 +92,14 @@ export function OrderList(): JSX.Element {
     number,
     before,
   } = Object.fromEntries(query);
-  const period = periodOf(from, to);
+  const period = periodQueryParams(from, to);
   const single = number
     ? { before: Number(number) + 1, after: number === "0" ? "" : Number(number) - 1 }
     : {};
   const filters = { q, customer, reference, name, uses, shippingMissed, status, ...period, ...single };
-  const list = useList<Order>(
-    (next = before) => withQuery("orders", { ...filters, limit: pageRows, ...(next && { before: next }) }),
-    pageRows,
+  const list = useApiList<Order>(
+    (next = before) => withQuery("orders", { ...filters, limit: rowsPerPage, ...(next && { before: next }) }),
+    rowsPerPage,
     refreshMs,
   );
   const title = q ? `Orders that match “${q}”` : "Orders";
@@ -107,7 +107,7 @@ export function OrderList(): JSX.Element {
   return (
     <div class="stack">
       <Heading title={shippingMissed === "true" ? `${title} placed without shipping` : title}>
-        {may("checkout") && <NewOrder />}
+        {may("checkout") && <NewOrderDialog />}
         {may("read") && (
           <ExportButton
             label={label}
@@ -117,7 +117,7 @@ export function OrderList(): JSX.Element {
         )}
       </Heading>
       <div class="card">
-        <Filters
+        <FilterForm
           path="/orders"
           fields={[
             { label: "Customer, in full", name: "customer" },
@@ -138,7 +138,7 @@ export function OrderList(): JSX.Element {
             },
           ]}
         />
-        <Await loaded={list}>
+        <WhenLoaded loaded={list}>
           {({ rows, next }) => (
             <>
               <OrderTable
@@ -154,7 +154,7 @@ export function OrderList(): JSX.Element {
               <Pager path="/orders" cursor="before" next={next} />
             </>
           )}
-        </Await>
+        </WhenLoaded>
       </div>
     </div>
   );

@@ -5,26 +5,26 @@ import { ActionButton, Section } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";
 import { formatDateTime } from "./days.ts";
 import { EraseCustomer } from "./erase-customer.tsx";
-import { Exchange } from "./exchange.tsx";
-import { noteOf, restockOf, type Values } from "./form-values.ts";
+import { ExchangeDialog } from "./exchange.tsx";
+import { type FormValues, noteFromForm, restockFromForm } from "./form-values.ts";
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
-import { asOriginal, type FeedChange } from "./item-history.ts";
-import { type Api, useOffice, useRead } from "./office.ts";
-import { fulfillmentBadge, netPayment, returnedUnitsOf, statusOf } from "./order-list.tsx";
+import { type FeedChange, unwrapCarriedChange } from "./item-history.ts";
+import { type Api, useApiGet, useOffice } from "./office.ts";
+import { fulfillmentBadge, netPayment, orderStatusLabel, returnedUnitsOfLine } from "./order-list.tsx";
 import {
-  Await,
   actorText,
   Badge,
   customerLink,
+  DataTable,
   DescriptionList,
   Heading,
   itemLink,
   Link,
-  List,
+  WhenLoaded,
 } from "./pieces.tsx";
-import { adjustmentNames } from "./purchase-form.tsx";
-import { Refund, Refunds } from "./refunds.tsx";
-import { ReturnUnits, refundInstruction } from "./returns.tsx";
+import { adjustmentLabels } from "./purchase-form.tsx";
+import { RefundDialog, RefundList } from "./refunds.tsx";
+import { ReturnUnitsDialog, refundInstruction } from "./returns.tsx";
 import { Fulfillments } from "./shipping.tsx";
 
 type Order = Api["Order"];
@@ -32,8 +32,8 @@ type Line = Api["OrderLine"] & { readonly line: number; readonly returned: numbe
 
 const refreshMs = 5_000;
 
-const linesOf = (order: Order): readonly Line[] =>
-  order.lines.map((each, line) => ({ ...each, line, returned: returnedUnitsOf(order, line) }));
+const linesWithReturns = (order: Order): readonly Line[] =>
+  order.lines.map((each, line) => ({ ...each, line, returned: returnedUnitsOfLine(order, line) }));
 
 /**
  * The amount to refund for one event in the order's history, in minor units. Undefined if the event refunds nothing.
@@ -53,7 +53,7 @@ function refundMinor(order: Order, { kind, returned, refund }: FeedChange): numb
 /**
  * Describes where an order line's units came from: “from north (1)”, or for a bundle “2 × Tea; 1 × Cup from south (1)”.
  */
-function sourcesOf({ from, uses = [], quantity: ordered }: Line): string {
+function stockSourcesText({ from, uses = [], quantity: ordered }: Line): string {
   const places = (sources: Line["from"]): string =>
     sources?.length
       ? `from ${sources.map(({ location, quantity }) => `${location} (${formatInteger(quantity)})`).join(", ")}`
@@ -79,10 +79,10 @@ function orderLinks(numbers: readonly (number | undefined)[] = []): JSX.Element 
   );
 }
 
-function Notes({ order: { number, metadata = {} } }: { readonly order: Order }): JSX.Element {
+function OrderNotes({ order: { number, metadata = {} } }: { readonly order: Order }): JSX.Element {
   const { request, may } = useOffice();
   const entries = Object.entries({ note: "", ...metadata });
-  const run = async (_: Values, edited: Values): Promise<string> => {
+  const run = async (_: FormValues, edited: FormValues): Promise<string> => {
     const changes = entries.flatMap(([key], i) =>
       `key-${i}` in edited ? [[key, edited[`key-${i}`] || null]] : [],
     );
@@ -105,7 +105,7 @@ function Notes({ order: { number, metadata = {} } }: { readonly order: Order }):
   );
 }
 
-function Payment({ order }: { readonly order: Order }): JSX.Element {
+function PaymentBreakdown({ order }: { readonly order: Order }): JSX.Element {
   const { money } = useOffice();
   const { totalMinor, adjustments = [], exchange } = order;
   const rows: (readonly [string, number])[] = [
@@ -114,7 +114,7 @@ function Payment({ order }: { readonly order: Order }): JSX.Element {
       ({ kind, label, included, line, of, amountMinor }) =>
         [
           [
-            adjustmentNames[kind],
+            adjustmentLabels[kind],
             label,
             of && "on shipping",
             line !== undefined && `on ${order.lines[line]?.name}`,
@@ -133,7 +133,7 @@ function Payment({ order }: { readonly order: Order }): JSX.Element {
     );
   return (
     <Section title="Payment">
-      <List
+      <DataTable
         label="Amounts"
         rows={rows}
         empty=""
@@ -146,14 +146,14 @@ function Payment({ order }: { readonly order: Order }): JSX.Element {
   );
 }
 
-function Actions({ order }: { readonly order: Order }): JSX.Element {
+function OrderActions({ order }: { readonly order: Order }): JSX.Element {
   const { request, may, money } = useOffice();
   const { number, customer } = order;
-  const isOpen = may("checkout") && order.status === "filled" && statusOf(order) !== "returned";
-  const cancel = async (values: Values): Promise<string> => {
+  const isOpen = may("checkout") && order.status === "filled" && orderStatusLabel(order) !== "returned";
+  const cancel = async (values: FormValues): Promise<string> => {
     const { data } = await request<Order>("POST", `orders/${number}/cancel`, {
-      ...noteOf(values),
-      ...restockOf(values),
+      ...noteFromForm(values),
+      ...restockFromForm(values),
     });
     return `Order #${number} is cancelled. ${order.type === "buy" ? refundInstruction(money(data.refundMinor ?? 0)) : `Reclaim ${money(data.totalMinor)}.`}`;
   };
@@ -163,9 +163,9 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
   };
   return (
     <Heading title={`Order #${number}`}>
-      {isOpen && order.type === "buy" && <ReturnUnits order={order} />}
-      {isOpen && order.type === "buy" && <Exchange order={order} />}
-      {may("checkout") && order.type === "buy" && netPayment(order) > 0 && <Refund order={order} />}
+      {isOpen && order.type === "buy" && <ReturnUnitsDialog order={order} />}
+      {isOpen && order.type === "buy" && <ExchangeDialog order={order} />}
+      {may("checkout") && order.type === "buy" && netPayment(order) > 0 && <RefundDialog order={order} />}
       {isOpen && !order.lines.some(({ fulfilled }) => fulfilled) && (
         <DialogButton label="Cancel the order" kind="danger" run={cancel}>
           <p>Its units go back to where they were. Bazaar moves no money: you are told what to refund.</p>
@@ -179,7 +179,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
   );
 }
 
-const eventNames: Readonly<Record<string, string>> = {
+const historyLabelsByKind: Readonly<Record<string, string>> = {
   "order-cancelled": "Cancelled",
   "units-written-off": "Its units were written off",
   "order-fulfilled": "Fulfilled",
@@ -190,9 +190,9 @@ const eventNames: Readonly<Record<string, string>> = {
   "order-changed": "Notes changed",
 };
 
-function eventText(order: Order, { kind, returned, order: placed }: FeedChange): string {
+function historyEventText(order: Order, { kind, returned, order: placed }: FeedChange): string {
   if (kind === "order-placed") return placed?.hold === undefined ? "Placed" : "Placed, from a hold";
-  if (returned === undefined) return eventNames[kind] ?? kind;
+  if (returned === undefined) return historyLabelsByKind[kind] ?? kind;
   const units = returned.lines.map(
     ({ line, quantity }) => `${formatInteger(quantity)} × ${order.lines[line]?.name}`,
   );
@@ -201,9 +201,9 @@ function eventText(order: Order, { kind, returned, order: placed }: FeedChange):
 
 export function OrderPage({ id }: { readonly id: string }): JSX.Element {
   const { money, trace } = useOffice();
-  const loaded = useRead<Order>(`orders/${id}`, refreshMs);
+  const loaded = useApiGet<Order>(`orders/${id}`, refreshMs);
   const refundOf = (order: Order, change: FeedChange): JSX.Element | false => {
-    const minor = refundMinor(order, asOriginal(change));
+    const minor = refundMinor(order, unwrapCarriedChange(change));
     const state = change.original === undefined ? "to refund" : "recorded before the restore";
     return (
       minor !== undefined &&
@@ -214,11 +214,11 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
       )
     );
   };
-  const history = useRead<readonly FeedChange[]>(`orders/${id}/history`, refreshMs);
+  const history = useApiGet<readonly FeedChange[]>(`orders/${id}/history`, refreshMs);
   return (
     <div class="stack">
-      {loaded.data === undefined ? <Heading title={`Order #${id}`} /> : <Actions order={loaded.data} />}
-      <Await loaded={loaded}>
+      {loaded.data === undefined ? <Heading title={`Order #${id}`} /> : <OrderActions order={loaded.data} />}
+      <WhenLoaded loaded={loaded}>
         {(order) => (
           <>
             <div class="card">
@@ -227,7 +227,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                 pairs={[
                   ["Total", money(order.grandTotalMinor ?? order.totalMinor)],
                   ["Net payment", Boolean(order.refundedMinor) && money(netPayment(order))],
-                  ["Status", <Badge status={statusOf(order)} />],
+                  ["Status", <Badge status={orderStatusLabel(order)} />],
                   ["Fulfillment", fulfillmentBadge(order)],
                 ]}
               />
@@ -245,9 +245,9 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
               />
             </div>
             <Section title="Items">
-              <List<Line>
+              <DataTable<Line>
                 label="Lines"
-                rows={linesOf(order)}
+                rows={linesWithReturns(order)}
                 empty=""
                 columns={[
                   [
@@ -255,7 +255,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                     (line) => (
                       <>
                         {itemLink(line)}
-                        {(line.from ?? line.uses) && <small>{sourcesOf(line)}</small>}
+                        {(line.from ?? line.uses) && <small>{stockSourcesText(line)}</small>}
                       </>
                     ),
                   ],
@@ -270,21 +270,24 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                 ]}
               />
             </Section>
-            {(order.adjustments ?? order.exchange) && <Payment order={order} />}
-            <Refunds order={order} />
+            {(order.adjustments ?? order.exchange) && <PaymentBreakdown order={order} />}
+            <RefundList order={order} />
             {(order.fulfillment ?? order.fulfillments) && <Fulfillments order={order} />}
-            <Notes order={order} />
+            <OrderNotes order={order} />
             <Section title="History">
-              <Await loaded={history}>
+              <WhenLoaded loaded={history}>
                 {(rows) => (
-                  <List<FeedChange>
+                  <DataTable<FeedChange>
                     label="History"
                     rows={rows}
                     empty="Nothing is recorded."
                     columns={[
                       [
                         "Activity",
-                        (change) => [eventText(order, asOriginal(change)), refundOf(order, change)],
+                        (change) => [
+                          historyEventText(order, unwrapCarriedChange(change)),
+                          refundOf(order, change),
+                        ],
                       ],
                       ["Date", ({ at }) => formatDateTime(at)],
                       ["By", ({ by }) => actorText(by)],
@@ -292,11 +295,11 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                     ]}
                   />
                 )}
-              </Await>
+              </WhenLoaded>
             </Section>
           </>
         )}
-      </Await>
+      </WhenLoaded>
     </div>
   );
 }

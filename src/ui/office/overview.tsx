@@ -3,24 +3,24 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatInteger } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
-import { addDays, isDay, periodOf, timeZone, today } from "./days.ts";
-import { Filters } from "./forms.tsx";
-import { lowStock, unitsOf } from "./item-list.tsx";
-import { type Api, useOffice, useRead, withQuery } from "./office.ts";
-import { Await, DescriptionList, ExportButton, Heading, itemLink, Link, List } from "./pieces.tsx";
-import { taxText } from "./refunds.tsx";
+import { addDays, isDay, periodQueryParams, timeZone, today } from "./days.ts";
+import { FilterForm } from "./forms.tsx";
+import { lowStockThreshold, renderAvailableUnits } from "./item-list.tsx";
+import { type Api, useApiGet, useOffice, withQuery } from "./office.ts";
+import { DataTable, DescriptionList, ExportButton, Heading, itemLink, Link, WhenLoaded } from "./pieces.tsx";
+import { taxLabel } from "./refunds.tsx";
 import { WebhookWarning } from "./webhooks.tsx";
 
-interface Sums {
+interface SalesTotals {
   readonly revenueMinor: number;
   readonly orders: number;
   readonly units: number;
 }
-type Period = Sums & { readonly since: string };
+type Period = SalesTotals & { readonly since: string };
 type Report = Api["SalesReport"];
 type Tax = NonNullable<Report["total"]["taxes"]>[number];
 
-const cashNames = {
+const paymentFigureLabels = {
   discountMinor: "Discounts",
   shippingMinor: "Shipping",
   feeMinor: "Fees",
@@ -34,7 +34,7 @@ const cashNames = {
 const refreshMs = 15_000;
 const lowStockRowsMax = 10;
 /** Preset date ranges. Each computes its first and last day from today's date. */
-const presets = {
+const dateRangePresets = {
   Today: (day) => [day, day],
   Yesterday: (day) => [addDays(day, -1), addDays(day, -1)],
   "7 days": (day) => [addDays(day, -6), day],
@@ -47,7 +47,7 @@ const presets = {
 
 const firstOfMonth = (day: string): string => `${day.slice(0, -2)}01`;
 
-function Taxes({
+function TaxTable({
   taxes,
   from,
   to,
@@ -61,19 +61,19 @@ function Taxes({
     format: "csv",
     payments: "true",
     breakdown: "taxes",
-    ...periodOf(from, to),
+    ...periodQueryParams(from, to),
   });
   return (
     <Section
       title="Taxes on these days"
       aside={<ExportButton label="Export taxes" file={`taxes-${from}-${to}.csv`} path={path} />}
     >
-      <List<Tax>
+      <DataTable<Tax>
         label="Taxes"
         rows={taxes}
         empty="No tax was collected or refunded on these days."
         columns={[
-          ["Tax", (tax) => taxText(tax.other ? { ...tax, label: "All others" } : tax)],
+          ["Tax", (tax) => taxLabel(tax.other ? { ...tax, label: "All others" } : tax)],
           ["Collected", ({ collectedMinor }) => money(collectedMinor), "number"],
           ["Refunded", ({ refundedMinor }) => money(refundedMinor), "number"],
           ["Net", ({ netMinor }) => money(netMinor), "number"],
@@ -84,9 +84,9 @@ function Taxes({
 }
 
 /** Shows a total above a bar chart with one bar per period. The pointer or the arrow keys choose a bar to read. */
-function Bars(props: {
+function BarChartCard(props: {
   readonly title: string;
-  readonly field: keyof Sums;
+  readonly field: keyof SalesTotals;
   readonly report: Report;
   write(value: number): string;
   nameOf(period: Period): string;
@@ -132,20 +132,22 @@ function Bars(props: {
   );
 }
 
-export function Overview(): JSX.Element {
+export function OverviewScreen(): JSX.Element {
   const { query, money, may } = useOffice();
   const [from = "", to = ""] = ["from", "to"]
     .map((name) => {
       const given = query.get(name) ?? query.get("from");
       // The URL stores the preset's name instead of its dates, so that a bookmark stays relative to today.
-      const days = presets[(query.get("days") ?? "Today") as keyof typeof presets] ?? presets.Today;
+      const days =
+        dateRangePresets[(query.get("days") ?? "Today") as keyof typeof dateRangePresets] ??
+        dateRangePresets.Today;
       return isDay(given) ? given : days(today())[name === "from" ? 0 : 1];
     })
     .sort();
   const by = from === to ? "hour" : "day";
-  const report = useRead<Report>(withQuery("reports/sales", { from, to, timeZone, by }), refreshMs);
-  const low = useRead<readonly Api["Item"][]>(
-    `items?sort=stock&maxQuantity=${lowStock}&limit=${lowStockRowsMax}`,
+  const report = useApiGet<Report>(withQuery("reports/sales", { from, to, timeZone, by }), refreshMs);
+  const low = useApiGet<readonly Api["Item"][]>(
+    `items?sort=stock&maxQuantity=${lowStockThreshold}&limit=${lowStockRowsMax}`,
     refreshMs,
   );
   const names = new Intl.DateTimeFormat(
@@ -154,7 +156,7 @@ export function Overview(): JSX.Element {
   );
   const nameOf = ({ since }: Period): string => names.format(new Date(since));
   const chosen = query.has("from") ? undefined : (query.get("days") ?? "Today");
-  const table = withQuery("orders", { format: "csv", revenue: "true", ...periodOf(from, to) });
+  const table = withQuery("orders", { format: "csv", revenue: "true", ...periodQueryParams(from, to) });
   return (
     <div class="stack">
       <Heading title="Overview">
@@ -166,20 +168,20 @@ export function Overview(): JSX.Element {
             format: "csv",
             payments: "true",
             breakdown: "parts",
-            ...periodOf(from, to),
+            ...periodQueryParams(from, to),
           })}
         />
       </Heading>
       {may("admin") && <WebhookWarning />}
       <div class="period">
         <div class="tabs">
-          {Object.keys(presets).map((days) => (
+          {Object.keys(dateRangePresets).map((days) => (
             <Link key={days} to={withQuery("/", { days })} isCurrent={days === chosen}>
               {days}
             </Link>
           ))}
         </div>
-        <Filters
+        <FilterForm
           path="/"
           submit="Show"
           fields={[
@@ -188,13 +190,25 @@ export function Overview(): JSX.Element {
           ]}
         />
       </div>
-      <Await loaded={report}>
+      <WhenLoaded loaded={report}>
         {(data) => (
           <>
             <div class="columns sums" key={from + to}>
-              <Bars title="Revenue" field="revenueMinor" report={data} write={money} nameOf={nameOf} />
-              <Bars title="Orders" field="orders" report={data} write={formatInteger} nameOf={nameOf} />
-              <Bars title="Units" field="units" report={data} write={formatInteger} nameOf={nameOf} />
+              <BarChartCard
+                title="Revenue"
+                field="revenueMinor"
+                report={data}
+                write={money}
+                nameOf={nameOf}
+              />
+              <BarChartCard
+                title="Orders"
+                field="orders"
+                report={data}
+                write={formatInteger}
+                nameOf={nameOf}
+              />
+              <BarChartCard title="Units" field="units" report={data} write={formatInteger} nameOf={nameOf} />
             </div>
             <p class="muted">
               Days in {timeZone}. Cancellations and returns of these orders, {money(data.total.returnedMinor)}{" "}
@@ -205,9 +219,9 @@ export function Overview(): JSX.Element {
               <Section title="Payments and refunds on these days">
                 <DescriptionList
                   kind="figures"
-                  pairs={Object.entries(cashNames).map(([field, name]) => [
+                  pairs={Object.entries(paymentFigureLabels).map(([field, name]) => [
                     name,
-                    money(data.total[field as keyof typeof cashNames] ?? 0),
+                    money(data.total[field as keyof typeof paymentFigureLabels] ?? 0),
                   ])}
                 />
                 <p class="muted">
@@ -216,15 +230,15 @@ export function Overview(): JSX.Element {
                 </p>
               </Section>
             )}
-            {data.total.taxes && <Taxes taxes={data.total.taxes} from={from} to={to} />}
+            {data.total.taxes && <TaxTable taxes={data.total.taxes} from={from} to={to} />}
           </>
         )}
-      </Await>
+      </WhenLoaded>
       <div class="columns">
         <Section title="Best sellers">
-          <Await loaded={report}>
+          <WhenLoaded loaded={report}>
             {({ bestSellers }) => (
-              <List<Report["bestSellers"][number]>
+              <DataTable<Report["bestSellers"][number]>
                 label="Best sellers"
                 rows={bestSellers}
                 empty="Nothing was sold on these days."
@@ -235,23 +249,23 @@ export function Overview(): JSX.Element {
                 ]}
               />
             )}
-          </Await>
+          </WhenLoaded>
         </Section>
         <Section title="Running low" aside={<Link to="/items?show=low&sort=stock">All that run low</Link>}>
-          <Await loaded={low}>
+          <WhenLoaded loaded={low}>
             {(rows) => (
-              <List<Api["Item"]>
+              <DataTable<Api["Item"]>
                 label="Running low"
                 rows={rows}
-                empty={`Every item has more than ${lowStock} units.`}
+                empty={`Every item has more than ${lowStockThreshold} units.`}
                 columns={[
                   ["Item", itemLink],
-                  ["Available", unitsOf, "number"],
+                  ["Available", renderAvailableUnits, "number"],
                   ["Held", ({ held }) => formatInteger(held), "number"],
                 ]}
               />
             )}
-          </Await>
+          </WhenLoaded>
         </Section>
       </div>
     </div>

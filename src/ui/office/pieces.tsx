@@ -1,9 +1,9 @@
 /** Small components that the back office screens share. */
 import type { ComponentChildren, JSX } from "preact";
-import type { Loaded } from "../shared/market-data.ts";
-import { ActionButton, Empty, StaleDataWarning, Table } from "../shared/parts.tsx";
+import type { LoadState } from "../shared/market-data.ts";
+import { ActionButton, EmptyState, StaleDataWarning, Table } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";
-import { type Api, type Rows, useOffice, withQuery } from "./office.ts";
+import { type Api, type PagedRows, useOffice, withQuery } from "./office.ts";
 
 export function Link(props: {
   readonly to: string;
@@ -35,8 +35,8 @@ export const itemLink = ({ id, name }: { readonly id: number; readonly name: str
 );
 
 /** Shows a loading indicator or the load error until data arrives, and then renders `children(data)`. */
-export function Await<Data>(props: {
-  readonly loaded: Loaded<Data>;
+export function WhenLoaded<Data>(props: {
+  readonly loaded: LoadState<Data>;
   readonly children?: (data: Data) => ComponentChildren;
 }): JSX.Element {
   const { data, failure, reload } = props.loaded;
@@ -77,7 +77,7 @@ export type Column<Row> =
  * Renders rows as a table whose first column is the row header. Pass `keyOf` if rows contain dialogs, so that an open
  * dialog stays attached to the right row when a refresh adds or removes rows.
  */
-export function List<Row>(props: {
+export function DataTable<Row>(props: {
   readonly label: string;
   readonly rows: readonly Row[];
   readonly columns: readonly Column<Row>[];
@@ -85,7 +85,7 @@ export function List<Row>(props: {
   readonly keyOf?: (row: Row) => string | number;
 }): JSX.Element {
   const { label, rows, empty, keyOf } = props;
-  if (rows.length === 0) return <Empty>{empty}</Empty>;
+  if (rows.length === 0) return <EmptyState>{empty}</EmptyState>;
   const columns = props.columns.filter((column) => column !== false);
   const classes = columns.map(([, , kind = "wraps"]) => kind);
   return (
@@ -113,7 +113,7 @@ export function List<Row>(props: {
  * "First page" and "Next page" links for a list. `cursor` is the name of the URL parameter that holds the page cursor.
  */
 export function Pager(
-  props: Pick<Rows<unknown>, "next"> & { readonly path: string; readonly cursor: string },
+  props: Pick<PagedRows<unknown>, "next"> & { readonly path: string; readonly cursor: string },
 ): JSX.Element {
   const { path, cursor, next } = props;
   const { query } = useOffice();
@@ -127,7 +127,7 @@ export function Pager(
   );
 }
 
-export type Pairs = readonly (readonly [name: string, value: ComponentChildren])[];
+export type NameValuePairs = readonly (readonly [name: string, value: ComponentChildren])[];
 
 /**
  * Renders name-value pairs as a `<dl>`, omitting empty values. The kind `figures` shows the values large and side by
@@ -138,7 +138,7 @@ export function DescriptionList({
   pairs,
 }: {
   readonly kind: "figures" | "facts";
-  readonly pairs: Pairs;
+  readonly pairs: NameValuePairs;
 }): JSX.Element {
   const known = pairs.filter(([, value]) => value !== undefined && value !== false && value !== "");
   return (
@@ -153,7 +153,7 @@ export function DescriptionList({
   );
 }
 
-const tones: Readonly<Record<string, string>> = {
+const badgeClassByStatus: Readonly<Record<string, string>> = {
   ...{ placed: "good", active: "good", open: "good", added: "good" },
   ...{ paused: "odd", suspended: "odd", failing: "odd", returned: "odd", "partly returned": "odd" },
   ...{ fulfilled: "good", unfulfilled: "odd", "partially fulfilled": "odd" },
@@ -161,7 +161,7 @@ const tones: Readonly<Record<string, string>> = {
 };
 
 export const Badge = ({ status }: { readonly status: string }): JSX.Element => (
-  <span class={`badge ${tones[status] ?? ""}`}>{status}</span>
+  <span class={`badge ${badgeClassByStatus[status] ?? ""}`}>{status}</span>
 );
 
 /** Links to an item in a list, and marks a hidden item so that it does not look as if buyers could see it. */
@@ -199,7 +199,7 @@ export function ExportButton(props: {
 }
 
 /** Displays a secret that the market reveals only once. */
-export function Secret(props: {
+export function NewSecretCard(props: {
   readonly title: string;
   readonly secret: string;
   readonly children?: ComponentChildren;

@@ -3,12 +3,12 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { sum } from "../../market/changes/line-shares.ts";
 import { formatInteger } from "../shared/format.ts";
-import { linesOf, unitsOfLine, type Values } from "./form-values.ts";
+import { type FormValues, nonEmptyLines, parseUnitsAndName } from "./form-values.ts";
 import { Field } from "./forms.tsx";
 import { type Api, type Request, useOffice } from "./office.ts";
 import { type Adjustment, listPrice, type QuotedLine } from "./quote.ts";
 
-export const adjustmentNames = {
+export const adjustmentLabels = {
   shipping: "Shipping",
   fee: "Fee",
   tax: "Tax",
@@ -71,9 +71,12 @@ export const readItem = async (request: Request, item: string | number): Promise
   (await request<Api["Item"]>("GET", `items/${encodeURIComponent(item)}`)).data;
 
 /** Looks up the items that the user entered, with their current prices. */
-export async function readLines(request: Request, values: Values): Promise<readonly QuotedLine[]> {
+export async function lookUpEnteredLines(
+  request: Request,
+  values: FormValues,
+): Promise<readonly QuotedLine[]> {
   const lines: QuotedLine[] = [];
-  for (const { name: typed, units } of linesOf(values.items).map(unitsOfLine)) {
+  for (const { name: typed, units } of nonEmptyLines(values.items).map(parseUnitsAndName)) {
     const { id, name, priceMinor, product } = await readItem(request, typed);
     lines.push({ id, name, priceMinor, product, quantity: units });
   }
@@ -81,7 +84,7 @@ export async function readLines(request: Request, values: Values): Promise<reado
   return lines;
 }
 
-export const totalOf = ({ lines, adjustments }: Purchase): number =>
+export const purchaseTotalMinor = ({ lines, adjustments }: Purchase): number =>
   sum([
     ...lines.map(listPrice),
     ...adjustments.map(({ included, amountMinor }) => (included ? 0 : amountMinor)),
@@ -90,27 +93,30 @@ export const totalOf = ({ lines, adjustments }: Purchase): number =>
 /**
  * Builds the order's request body. `maxPriceMinor` makes the market refuse it if a price has risen since the review.
  */
-export const bodyOf = ({ lines, adjustments }: Purchase, { customer }: Values) => ({
+export const purchaseRequestBody = ({ lines, adjustments }: Purchase, { customer }: FormValues) => ({
   lines: lines.map(({ id, quantity, priceMinor }) => ({ id, quantity, maxPriceMinor: priceMinor })),
   adjustments,
   ...(customer && { customer }),
 });
 
-type Row = readonly [text: string, amountMinor: number];
+type SummaryRow = readonly [text: string, amountMinor: number];
 
 /** A table of a purchase's lines and adjustments. `ending` has extra rows for the bottom, such as the total. */
 export function PurchaseSummary({
   lines,
   adjustments,
   ending,
-}: Purchase & { readonly ending: readonly Row[] }): JSX.Element {
+}: Purchase & { readonly ending: readonly SummaryRow[] }): JSX.Element {
   const { money } = useOffice();
   const groups = Map.groupBy(adjustments, ({ kind, label, included }) =>
-    [adjustmentNames[kind], label && `(${label})`, included && "included"].filter(Boolean).join(" "),
+    [adjustmentLabels[kind], label && `(${label})`, included && "included"].filter(Boolean).join(" "),
   );
-  const rows: readonly Row[] = [
-    ...lines.map((line): Row => [`${formatInteger(line.quantity)} × ${line.name}`, listPrice(line)]),
-    ...Array.from(groups, ([text, group]): Row => [text, sum(group.map(({ amountMinor }) => amountMinor))]),
+  const rows: readonly SummaryRow[] = [
+    ...lines.map((line): SummaryRow => [`${formatInteger(line.quantity)} × ${line.name}`, listPrice(line)]),
+    ...Array.from(
+      groups,
+      ([text, group]): SummaryRow => [text, sum(group.map(({ amountMinor }) => amountMinor))],
+    ),
     ...(adjustments.some(({ kind }) => kind === "tax") ? [] : [["No tax is recorded", 0] as const]),
     ...ending,
   ];

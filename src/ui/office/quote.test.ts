@@ -3,25 +3,35 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { sum } from "../../market/changes/line-shares.ts";
 import type { Adjustment } from "../../market/tables/order-details.ts";
-import { carryOverAdjustments, valueReturnedLine } from "./exchange-quote.ts";
-import type { Values } from "./form-values.ts";
-import { adjustmentsOf, type QuotedLine } from "./quote.ts";
+import { carryOverAdjustments, computeReturnedAmounts } from "./exchange-quote.ts";
+import type { FormValues } from "./form-values.ts";
+import { computeAdjustments, type QuotedLine } from "./quote.ts";
 
 const shirt = { id: 1, name: "Shirt M", product: "Shirt", quantity: 1, priceMinor: 11_900 };
-const large = { ...shirt, id: 2, name: "Shirt L" };
+const largeShirt = { ...shirt, id: 2, name: "Shirt L" };
 const book = { id: 3, name: "Book", quantity: 1, priceMinor: 1_070 };
-const vat = (rate: number, amountMinor: number, line?: number): Adjustment => ({
+const includedVat = (rate: number, amountMinor: number, line?: number): Adjustment => ({
   ...{ kind: "tax", label: `VAT ${rate}`, included: true, amountMinor },
   ...(line === undefined ? { of: "shipping" } : { line }),
 });
-const code = (amountMinor: number): Adjustment => ({ kind: "discount", label: "TEN", amountMinor, line: 0 });
-const shipping = (amountMinor: number): Adjustment => ({ kind: "shipping", amountMinor });
+const discountCode = (amountMinor: number): Adjustment => ({
+  kind: "discount",
+  label: "TEN",
+  amountMinor,
+  line: 0,
+});
+const shippingCharge = (amountMinor: number): Adjustment => ({ kind: "shipping", amountMinor });
 
 /** Computes the adjustments (discounts, taxes, shipping) for exchanging all of the `old` lines for `lines`. */
-function exchange(old: QuotedLine[], adjustments: Adjustment[], lines: QuotedLine[], values: Values = {}) {
+function exchangeAdjustments(
+  old: QuotedLine[],
+  adjustments: Adjustment[],
+  lines: QuotedLine[],
+  values: FormValues = {},
+) {
   const order = { lines: old, details: { adjustments } };
-  const returned = old.map((each, line) => valueReturnedLine(order, { ...each, line, before: 0 }));
-  return adjustmentsOf(lines, values, 2, carryOverAdjustments(order, returned, lines));
+  const returned = old.map((each, line) => computeReturnedAmounts(order, { ...each, line, before: 0 }));
+  return computeAdjustments(lines, values, 2, carryOverAdjustments(order, returned, lines));
 }
 
 test("a manual order can have two tax-inclusive rates, each computed on the discounted prices of the items it applies to", () => {
@@ -30,26 +40,26 @@ test("a manual order can have two tax-inclusive rates, each computed on the disc
     ...{ "tax-0": "19 %", "label-0": "VAT 19", "included-0": "on", "taxed-0": "shirt m\nShipping" },
     ...{ "tax-1": "7%", "label-1": "VAT 7", "included-1": "on", "taxed-1": "Book" },
   };
-  assert.deepEqual(adjustmentsOf([shirt, book], values, 2), [
-    shipping(595),
+  assert.deepEqual(computeAdjustments([shirt, book], values, 2), [
+    shippingCharge(595),
     { kind: "discount", amountMinor: -1_297 },
-    vat(19, 1_710, 0),
-    vat(19, 95),
-    vat(7, 63, 1),
+    includedVat(19, 1_710, 0),
+    includedVat(19, 95),
+    includedVat(7, 63, 1),
   ]);
-  assert.throws(() => adjustmentsOf([shirt], values, 2), /A tax lists “Book”/);
+  assert.throws(() => computeAdjustments([shirt], values, 2), /A tax lists “Book”/);
   assert.throws(
-    () => adjustmentsOf([shirt], { "tax-0": "", "label-0": "VAT" }, 2),
+    () => computeAdjustments([shirt], { "tax-0": "", "label-0": "VAT" }, 2),
     /Give each tax an amount/,
   );
-  assert.deepEqual(adjustmentsOf([shirt], { "tax-0": "8.875%" }, 0), [
+  assert.deepEqual(computeAdjustments([shirt], { "tax-0": "8.875%" }, 0), [
     { kind: "tax", line: 0, amountMinor: 1_056 },
   ]);
 });
 
 test("a manual order is refused if it is unclear whether two taxes on one item should add up or replace each other", () => {
-  const amounts = (values: Values) =>
-    adjustmentsOf([shirt, book], { "tax-0": "19%", "tax-1": "7%", ...values }, 2).map(
+  const amounts = (values: FormValues) =>
+    computeAdjustments([shirt, book], { "tax-0": "19%", "tax-1": "7%", ...values }, 2).map(
       ({ amountMinor }) => amountMinor,
     );
   const included = { "included-0": "on", "included-1": "on" };
@@ -63,25 +73,25 @@ test("a manual order is refused if it is unclear whether two taxes on one item s
 });
 
 test("an exchange keeps the VAT rate, and never increases the discount", () => {
-  const paid = [code(-1_190), vat(19, 1_710, 0)];
-  const swap = (priceMinor: number, values?: Values) =>
-    exchange([shirt], paid, [{ ...large, priceMinor }], values);
+  const paid = [discountCode(-1_190), includedVat(19, 1_710, 0)];
+  const swap = (priceMinor: number, values?: FormValues) =>
+    exchangeAdjustments([shirt], paid, [{ ...largeShirt, priceMinor }], values);
   assert.deepEqual(swap(11_900), paid);
-  assert.deepEqual(swap(5_950), [code(-595), vat(19, 855, 0)]);
-  assert.deepEqual(swap(23_800), [code(-1_190), vat(19, 3_610, 0)]);
-  assert.deepEqual(swap(11_900, { "tax-0": "0" }), [code(-1_190)]);
+  assert.deepEqual(swap(5_950), [discountCode(-595), includedVat(19, 855, 0)]);
+  assert.deepEqual(swap(23_800), [discountCode(-1_190), includedVat(19, 3_610, 0)]);
+  assert.deepEqual(swap(11_900, { "tax-0": "0" }), [discountCode(-1_190)]);
 });
 
 test("in an exchange, each product and the shipping keep their own tax, and an ambiguous tax must be entered by hand", () => {
-  const paid = [vat(19, 1_900, 0), vat(7, 70, 1), shipping(595), vat(19, 95)];
+  const paid = [includedVat(19, 1_900, 0), includedVat(7, 70, 1), shippingCharge(595), includedVat(19, 95)];
   const atlas = { ...book, id: 4, name: "Atlas" };
-  assert.deepEqual(exchange([shirt, book], paid, [atlas, large], { shipping: "2.38" }), [
-    shipping(238),
-    vat(7, 70, 0),
-    vat(19, 1_900, 1),
-    vat(19, 38),
+  assert.deepEqual(exchangeAdjustments([shirt, book], paid, [atlas, largeShirt], { shipping: "2.38" }), [
+    shippingCharge(238),
+    includedVat(7, 70, 0),
+    includedVat(19, 1_900, 1),
+    includedVat(19, 38),
   ]);
-  assert.throws(() => exchange([shirt, book], paid, [atlas]), /the tax of Atlas is unclear/);
+  assert.throws(() => exchangeAdjustments([shirt, book], paid, [atlas]), /the tax of Atlas is unclear/);
 });
 
 test("an exchange at an equal price costs nothing, however the amounts were rounded", () => {
@@ -104,10 +114,10 @@ test("an exchange at an equal price costs nothing, however the amounts were roun
     const line = { ...shirt, priceMinor };
     const order = {
       lines: [{ ...line, quantity: 7 }, book],
-      details: { adjustments: [code(-discount), ...taxes] },
+      details: { adjustments: [discountCode(-discount), ...taxes] },
     };
-    const returned = valueReturnedLine(order, { ...line, line: 0, before });
-    const adjustments = adjustmentsOf([line], {}, 2, carryOverAdjustments(order, [returned], [line]));
+    const returned = computeReturnedAmounts(order, { ...line, line: 0, before });
+    const adjustments = computeAdjustments([line], {}, 2, carryOverAdjustments(order, [returned], [line]));
     assert.equal(
       priceMinor + sum(adjustments.map(({ included, amountMinor }) => (included ? 0 : amountMinor))),
       returned.paidMinor,

@@ -5,7 +5,7 @@
 import { splitByWeight, sum } from "../../market/changes/line-shares.ts";
 import { parseMinorUnits } from "../shared/format.ts";
 import type { Api } from "../shared/market-data.ts";
-import { amountOf, linesOf, type Values } from "./form-values.ts";
+import { type FormValues, nonEmptyLines, parseAmountField } from "./form-values.ts";
 
 export type Adjustment = Api["Adjustment"];
 
@@ -41,7 +41,7 @@ export function scaleAmount(amount: number, numerator: number, denominator: numb
 }
 
 /** Computes one tax on the total of all `bases`, and splits it among them in proportion to their values. */
-export function taxOn(
+export function allocateTax(
   bases: readonly TaxBase[],
   { label, included }: { readonly label?: string | undefined; readonly included: boolean },
   amountFor: (valueMinor: number) => number,
@@ -59,13 +59,13 @@ const rateDenominator = 1_000_000;
  * Parses a fixed amount, or a percentage such as “8,875 %”, into a function that computes the amount for a given value.
  * Set `isIncluded` for a tax that the value already contains, such as VAT in a gross price.
  */
-function amountOrRate(
+function parseAmountOrRate(
   what: string,
   text: string,
   decimals: number,
   isIncluded = false,
 ): (valueMinor: number) => number {
-  if (!text.endsWith("%")) return () => amountOf(what, text, decimals);
+  if (!text.endsWith("%")) return () => parseAmountField(what, text, decimals);
   const rate = parseMinorUnits(text.slice(0, -1).trim(), 4);
   if (rate === undefined || rate > rateDenominator)
     throw new Error(`The ${what} is not a valid percentage. Enter one from 0 to 100, such as 19%.`);
@@ -91,7 +91,7 @@ interface TaxRow {
   readonly names: readonly string[];
 }
 
-function taxRows(values: Values): readonly TaxRow[] {
+function readTaxRows(values: FormValues): readonly TaxRow[] {
   const rows: TaxRow[] = [];
   for (let row = 0; values[`tax-${row}`] !== undefined; row++) {
     const [text, label, included, names] = ["tax", "label", "included", "taxed"].map(
@@ -99,7 +99,7 @@ function taxRows(values: Values): readonly TaxRow[] {
     );
     if (!text && (label || names))
       throw new Error("One of the taxes has no amount. Give each tax an amount, or a rate such as 19%.");
-    if (text) rows.push({ text, label, included: Boolean(included), names: linesOf(names) });
+    if (text) rows.push({ text, label, included: Boolean(included), names: nonEmptyLines(names) });
   }
   return rows;
 }
@@ -108,7 +108,7 @@ function taxRows(values: Values): readonly TaxRow[] {
  * Throws if two taxes apply to one item and the user's intent is unclear. One tax might replace the other (as a reduced
  * VAT rate does), or add to it (as a city tax adds to a state tax).
  */
-function refuseUnclearOverlap(bases: readonly TaxBase[], rows: readonly TaxRow[]): void {
+function refuseAmbiguousTaxes(bases: readonly TaxBase[], rows: readonly TaxRow[]): void {
   const general = rows.find(({ names }) => names.length === 0);
   const [named] = rows.flatMap(({ names }) => names);
   if (general && named)
@@ -125,11 +125,19 @@ function refuseUnclearOverlap(bases: readonly TaxBase[], rows: readonly TaxRow[]
     );
 }
 
-function typedTaxes(bases: readonly TaxBase[], values: Values, decimals: number): readonly Adjustment[] {
-  const rows = taxRows(values);
-  refuseUnclearOverlap(bases, rows);
+function computeEnteredTaxes(
+  bases: readonly TaxBase[],
+  values: FormValues,
+  decimals: number,
+): readonly Adjustment[] {
+  const rows = readTaxRows(values);
+  refuseAmbiguousTaxes(bases, rows);
   return rows.flatMap((row) =>
-    taxOn(findTaxBases(bases, row.names), row, amountOrRate("tax", row.text, decimals, row.included)),
+    allocateTax(
+      findTaxBases(bases, row.names),
+      row,
+      parseAmountOrRate("tax", row.text, decimals, row.included),
+    ),
   );
 }
 
@@ -137,9 +145,9 @@ function typedTaxes(bases: readonly TaxBase[], values: Values, decimals: number)
  * Computes an order's shipping, discounts and taxes from the form. In an exchange, an entered discount adds to the
  * `carried` discounts, and entered taxes replace the carried taxes. Invalid input throws an error to show to the user.
  */
-export function adjustmentsOf(
+export function computeAdjustments(
   lines: readonly QuotedLine[],
-  values: Values,
+  values: FormValues,
   decimals: number,
   carried?: CarriedAdjustments,
 ): readonly Adjustment[] {
@@ -147,8 +155,8 @@ export function adjustmentsOf(
   const prices = lines.map(
     (each, i) => listPrice(each) + (kept.find(({ line }) => line === i)?.amountMinor ?? 0),
   );
-  const shipping = amountOf("shipping", values.shipping || "0", decimals);
-  const discount = amountOrRate("discount", values.discount || "0", decimals)(sum(prices));
+  const shipping = parseAmountField("shipping", values.shipping || "0", decimals);
+  const discount = parseAmountOrRate("discount", values.discount || "0", decimals)(sum(prices));
   if (discount > sum(prices)) throw new Error("The discount is more than the items cost.");
   const discounts = splitByWeight(discount, prices);
   const bases = lines.map(
@@ -159,7 +167,7 @@ export function adjustmentsOf(
     }),
   );
   if (shipping > 0) bases.push({ name: "shipping", target: { of: "shipping" }, valueMinor: shipping });
-  const typed = typedTaxes(bases, values, decimals);
+  const typed = computeEnteredTaxes(bases, values, decimals);
   const all: readonly Adjustment[] = [
     { kind: "shipping", amountMinor: shipping },
     ...kept,

@@ -6,21 +6,21 @@ import type { JSX } from "preact";
 import type { TaxName } from "../../market/changes/payment-parts.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import { amountOf, noteOf, type Values } from "./form-values.ts";
+import { type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
 import { type Api, useOffice } from "./office.ts";
 import { netPayment } from "./order-list.tsx";
-import { List } from "./pieces.tsx";
+import { DataTable } from "./pieces.tsx";
 import { refundInstruction } from "./returns.tsx";
 
 type Order = Api["Order"];
 type OrderProps = { readonly order: Order };
 
-export const taxText = ({ label = "Tax", included }: TaxName): string =>
+export const taxLabel = ({ label = "Tax", included }: TaxName): string =>
   included ? `${label}, included` : label;
 
 /** Lists what a refund can apply to (whole order, shipping, fee, goods or one line), each with its request fields. */
-function purposesOf({
+function refundTargetOptions({
   lines,
   adjustments = [],
 }: Order): readonly (readonly [text: string, fields: object])[] {
@@ -32,18 +32,18 @@ function purposesOf({
   ];
 }
 
-export function Refund({ order }: OrderProps): JSX.Element {
+export function RefundDialog({ order }: OrderProps): JSX.Element {
   const { request, money, caller } = useOffice();
-  const purposes = purposesOf(order);
-  const run = async (values: Values): Promise<string> => {
-    const refundMinor = amountOf("refund", values.refund ?? "", caller.decimals);
+  const purposes = refundTargetOptions(order);
+  const run = async (values: FormValues): Promise<string> => {
+    const refundMinor = parseAmountField("refund", values.refund ?? "", caller.decimals);
     if (refundMinor > netPayment(order))
       throw new Error(`Only ${money(netPayment(order))} is left to refund.`);
     await request("POST", `orders/${order.number}/refunds`, {
       refundMinor,
       ...purposes[Number(values.purpose)]?.[1],
       reference: values.reference || undefined,
-      ...noteOf(values),
+      ...noteFromForm(values),
     });
     return `The refund is recorded. ${values.reference ? "Do not pay it again." : refundInstruction(money(refundMinor))}`;
   };
@@ -95,7 +95,7 @@ function refundRows(order: Order): readonly RefundRow[] {
     .sort((a, b) => (a.refundId ?? 0) - (b.refundId ?? 0));
 }
 
-export function Refunds({ order }: OrderProps): JSX.Element | false {
+export function RefundList({ order }: OrderProps): JSX.Element | false {
   const { request, money, may } = useOffice();
   const partsText = (breakdown: Api["RefundBreakdown"]): string =>
     (
@@ -104,15 +104,15 @@ export function Refunds({ order }: OrderProps): JSX.Element | false {
         ["Discount", breakdown.discountMinor],
         ["Shipping", breakdown.shippingMinor],
         ["Fees", breakdown.feeMinor],
-        ...breakdown.taxes.map((tax) => [taxText(tax), tax.amountMinor] as const),
+        ...breakdown.taxes.map((tax) => [taxLabel(tax), tax.amountMinor] as const),
       ] as const
     )
       .flatMap(([name, minor]) => (minor === 0 ? [] : `${name} ${money(minor)}`))
       .join("; ");
   const reversal = ({ refundId, refundMinor = 0, reversedAt, exchangedFor }: RefundRow) => {
     if (reversedAt !== undefined) return `reversed ${formatDateTime(reversedAt)}`;
-    const run = async (values: Values): Promise<string> => {
-      await request("POST", `orders/${order.number}/refunds/reverse`, { refundId, ...noteOf(values) });
+    const run = async (values: FormValues): Promise<string> => {
+      await request("POST", `orders/${order.number}/refunds/reverse`, { refundId, ...noteFromForm(values) });
       return "The refund is reversed. If you still owe the buyer money, record a new refund.";
     };
     return (
@@ -132,7 +132,7 @@ export function Refunds({ order }: OrderProps): JSX.Element | false {
   return (
     rows.length > 0 && (
       <Section title="Refunds">
-        <List<RefundRow>
+        <DataTable<RefundRow>
           label="Refunds"
           rows={rows}
           empty=""

@@ -1,10 +1,10 @@
 /** The dialog that records a customer's return. The exchange dialog reuses its form fields. */
 import type { JSX } from "preact";
 import { formatInteger, plural } from "../shared/format.ts";
-import { amountOf, noteOf, type Values } from "./form-values.ts";
+import { type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
-import { type Api, useOffice, useRead } from "./office.ts";
-import { returnedUnitsOf } from "./order-list.tsx";
+import { type Api, useApiGet, useOffice } from "./office.ts";
+import { returnedUnitsOfLine } from "./order-list.tsx";
 
 type Order = Api["Order"];
 type OrderProps = { readonly order: Order };
@@ -25,7 +25,7 @@ function returnableLines(order: Order) {
             {
               line,
               label: name,
-              max: quantity - returnedUnitsOf(order, line),
+              max: quantity - returnedUnitsOfLine(order, line),
               fulfilled: undefined as boolean | undefined,
             },
           ],
@@ -34,7 +34,7 @@ function returnableLines(order: Order) {
 }
 
 export function ReturnFields({ order }: OrderProps): JSX.Element {
-  const { data: locations = [] } = useRead<readonly Api["Location"][]>("locations");
+  const { data: locations = [] } = useApiGet<readonly Api["Location"][]>("locations");
   const others =
     locations.length > 1 ? locations.map(({ name }) => [`at ${name}`, `at ${name}`] as const) : [];
   return (
@@ -59,7 +59,7 @@ export function ReturnFields({ order }: OrderProps): JSX.Element {
   );
 }
 
-export function returnOf(order: Order, values: Values) {
+export function returnRequestBody(order: Order, values: FormValues) {
   const lines = returnableLines(order)
     .map(({ line, fulfilled }, i) => ({ line, fulfilled, quantity: Number(values[`line-${i}`]) }))
     .filter(({ quantity }) => quantity > 0);
@@ -71,18 +71,18 @@ export function returnOf(order: Order, values: Values) {
     );
   const { place = "" } = values;
   const where = place === "none" ? { restock: false } : place && { location: place.slice("at ".length) };
-  return { lines, ...where, ...noteOf(values) };
+  return { lines, ...where, ...noteFromForm(values) };
 }
 
 export const refundInstruction = (amount: string): string =>
   `Refund ${amount} with your payment provider, unless your shop does that by itself.`;
 
-export function ReturnUnits({ order }: OrderProps): JSX.Element {
+export function ReturnUnitsDialog({ order }: OrderProps): JSX.Element {
   const { request, money, caller } = useOffice();
-  const run = async (values: Values): Promise<string> => {
+  const run = async (values: FormValues): Promise<string> => {
     const body = {
-      ...returnOf(order, values),
-      ...(values.refund && { refundMinor: amountOf("refund", values.refund, caller.decimals) }),
+      ...returnRequestBody(order, values),
+      ...(values.refund && { refundMinor: parseAmountField("refund", values.refund, caller.decimals) }),
     };
     const { data } = await request<Order>("POST", `orders/${order.number}/return`, body);
     const units = body.lines.reduce((sum, { quantity }) => sum + quantity, 0);

@@ -1,14 +1,14 @@
 /** The screens for sales with a waiting room: the list, the form for a new sale, and a running sale. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { greatestLimit } from "../../market/items/greatest-limit.ts";
+import { highestPurchaseLimit } from "../../market/items/highest-purchase-limit.ts";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
-import { formatDateTime, localTime } from "./days.ts";
-import { linesOf, type Values } from "./form-values.ts";
+import { formatDateTime, toDateTimeInputValue } from "./days.ts";
+import { type FormValues, nonEmptyLines } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
-import { type Api, useOffice, useRead, useReloadedOnChange, withQuery } from "./office.ts";
-import { Await, Badge, DescriptionList, Heading, Link, List, markedItemLink } from "./pieces.tsx";
+import { type Api, useApiGet, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
+import { Badge, DataTable, DescriptionList, Heading, Link, markedItemLink, WhenLoaded } from "./pieces.tsx";
 import { SaleWarnings } from "./sale-warnings.tsx";
 
 type Sale = Api["Sale"];
@@ -23,7 +23,7 @@ interface SaleTarget {
   readonly product?: string;
 }
 
-function useItems(items: readonly string[], products: readonly string[], everyMs?: number) {
+function useSaleItems(items: readonly string[], products: readonly string[], everyMs?: number) {
   const { request } = useOffice();
   const paths = [
     ...items.map((name) => `items/${encodeURIComponent(name)}`),
@@ -40,10 +40,10 @@ function useItems(items: readonly string[], products: readonly string[], everyMs
 /**
  * The fields for a new sale's items and products. "Units per buyer" defaults to the highest purchase limit among them.
  */
-function GoodsFields({ item, product }: Required<SaleTarget>): JSX.Element {
+function SaleItemFields({ item, product }: Required<SaleTarget>): JSX.Element {
   const [items, setItems] = useState(item);
   const [products, setProducts] = useState(product);
-  const { data = [] } = useItems(linesOf(items), linesOf(products));
+  const { data = [] } = useSaleItems(nonEmptyLines(items), nonEmptyLines(products));
   return (
     <>
       <Field
@@ -67,14 +67,14 @@ function GoodsFields({ item, product }: Required<SaleTarget>): JSX.Element {
         name="unitsPerBuyer"
         type="number"
         min={1}
-        value={greatestLimit(data)}
+        value={highestPurchaseLimit(data)}
         hint="The most that one buyer can take. So many are kept for each who is let in. Empty: the market's default, if it has one."
       />
     </>
   );
 }
 
-const pacings = {
+const pacingLabels = {
   scarcest: "By the scarcest item: strictly in order",
   total: "By the total stock: fast",
 } as const;
@@ -86,17 +86,17 @@ const PacingField = ({ value }: { readonly value?: string }): JSX.Element => (
     value={value}
     options={Object.entries({
       ...(value === undefined && { "": "Choose later (fast until then)" }),
-      ...pacings,
+      ...pacingLabels,
     })}
     hint="For several items or sizes. In a fast sale, a later buyer can take the last of a size. In a strict one, a leftover size lets in one buyer at a time."
   />
 );
 
-export function NewSale({ item, product }: SaleTarget): JSX.Element | null {
+export function NewSaleDialog({ item, product }: SaleTarget): JSX.Element | null {
   const { request, may, go } = useOffice();
-  const run = async (values: Values): Promise<string> => {
+  const run = async (values: FormValues): Promise<string> => {
     const { name, opensAt, seconds } = values;
-    const [items, products] = [linesOf(values.items), linesOf(values.products)];
+    const [items, products] = [nonEmptyLines(values.items), nonEmptyLines(values.products)];
     if (items.length + products.length === 0)
       throw new Error("The sale has nothing to sell. Enter at least one item or product.");
     await request("POST", "sales", {
@@ -125,7 +125,7 @@ export function NewSale({ item, product }: SaleTarget): JSX.Element | null {
       </p>
       <Field label="Name of the sale" name="name" required />
       <Field label="Opens at" name="opensAt" type="datetime-local" hint="Empty: now" />
-      <GoodsFields item={item ?? ""} product={product ?? ""} />
+      <SaleItemFields item={item ?? ""} product={product ?? ""} />
       <PacingField />
       <Field
         label="Seconds to order, once it is a buyer's turn"
@@ -146,13 +146,13 @@ export function NewSale({ item, product }: SaleTarget): JSX.Element | null {
 }
 
 function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.Element {
-  const loaded = useItems(items, products, refreshMs.items);
+  const loaded = useSaleItems(items, products, refreshMs.items);
   const names = items.length + products.length;
   return (
     <Section title="Its items" aside={names > nameLookupsMax && `the first ${nameLookupsMax} of ${names}`}>
-      <Await loaded={loaded}>
+      <WhenLoaded loaded={loaded}>
         {(rows) => (
-          <List<Item>
+          <DataTable<Item>
             label="Items of the sale"
             rows={rows}
             empty="It has no items."
@@ -164,7 +164,7 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
             ]}
           />
         )}
-      </Await>
+      </WhenLoaded>
     </Section>
   );
 }
@@ -172,20 +172,20 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
 function SalePage({ name }: { readonly name: string }): JSX.Element {
   const { request, may, done } = useOffice();
   const path = `sales/${encodeURIComponent(name)}`;
-  const loaded = useRead<Sale>(path, refreshMs.sale);
+  const loaded = useApiGet<Sale>(path, refreshMs.sale);
   const isRunning = may("stock") && (loaded.data?.status ?? "ended") !== "ended";
   const change = async (action: string): Promise<string> => {
     const { data } = await request<Sale>("POST", `${path}/${action}`, {});
     return `The sale ${name} is ${data.status}.`;
   };
-  const reschedule = async ({ opensAt = "" }: Values): Promise<string> => {
+  const reschedule = async ({ opensAt = "" }: FormValues): Promise<string> => {
     // With a time in the past, the market would open the sale at once, which cannot be undone.
     if (new Date(opensAt).getTime() < Date.now())
       throw new Error("The opening time is in the past. Choose a later time.");
     const { data } = await request<Sale>("PATCH", path, { opensAt: new Date(opensAt).toISOString() });
     return `The opening of ${name} is moved to ${formatDateTime(data.opensAt)}.`;
   };
-  const pace = async ({ pacing }: Values): Promise<string> => {
+  const pace = async ({ pacing }: FormValues): Promise<string> => {
     await request("PATCH", path, { pacing });
     return `The sale ${name} is paced by its ${pacing} stock.`;
   };
@@ -202,7 +202,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
               label="Opens at"
               name="opensAt"
               type="datetime-local"
-              value={localTime(loaded.data?.opensAt)}
+              value={toDateTimeInputValue(loaded.data?.opensAt)}
               required
             />
           </DialogButton>
@@ -225,7 +225,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
         )}
       </Heading>
       <SaleWarnings sale={loaded.data?.name ?? name} />
-      <Await loaded={loaded}>
+      <WhenLoaded loaded={loaded}>
         {(sale) => (
           <>
             <div class="card">
@@ -256,33 +256,33 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                   ["Opening", formatDateTime(sale.opensAt)],
                   ["An admission lasts", `${sale.admissionSeconds} seconds`],
                   ["Units per buyer", known(sale.unitsPerBuyer)],
-                  ["Pacing", sale.pacing && pacings[sale.pacing]],
+                  ["Pacing", sale.pacing && pacingLabels[sale.pacing]],
                 ]}
               />
             </div>
             <SaleItems sale={sale} />
           </>
         )}
-      </Await>
+      </WhenLoaded>
     </div>
   );
 }
 
 function SaleList(): JSX.Element {
-  const sales = useRead<readonly Sale[]>("sales?limit=1000", refreshMs.list);
+  const sales = useApiGet<readonly Sale[]>("sales?limit=1000", refreshMs.list);
   return (
     <div class="stack">
       <Heading title="Sales">
-        <NewSale />
+        <NewSaleDialog />
       </Heading>
       <p class="muted">
         A sale puts a fair queue before scarce items. For a price or a selling period, edit the item.
       </p>
       <SaleWarnings />
       <div class="card">
-        <Await loaded={sales}>
+        <WhenLoaded loaded={sales}>
           {(all) => (
-            <List<Sale>
+            <DataTable<Sale>
               label="Sales"
               rows={all.toReversed()}
               empty="There is no sale yet."
@@ -304,13 +304,13 @@ function SaleList(): JSX.Element {
               ]}
             />
           )}
-        </Await>
+        </WhenLoaded>
       </div>
     </div>
   );
 }
 
-export function Sales(): JSX.Element {
+export function SalesScreen(): JSX.Element {
   const name = useOffice().query.get("name");
   if (name === null) return <SaleList />;
   return <SalePage name={name} />;

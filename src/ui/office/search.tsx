@@ -1,19 +1,19 @@
 /** The back office's global search box and its results screen, which find both orders and items. */
 import type { JSX, TargetedEvent } from "preact";
 import { Section } from "../shared/parts.tsx";
-import { valuesOf } from "./form-values.ts";
-import { productLink, unitsOf } from "./item-list.tsx";
+import { readFormValues } from "./form-values.ts";
+import { productLink, renderAvailableUnits } from "./item-list.tsx";
 import { type Api, RequestRefusedError, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 import { OrderTable } from "./order-list.tsx";
-import { Await, Heading, Link, List, markedItemLink } from "./pieces.tsx";
+import { DataTable, Heading, Link, markedItemLink, WhenLoaded } from "./pieces.tsx";
 
-const shownRows = 20;
+const resultsPerQueryMax = 20;
 
 export function SearchBox(): JSX.Element {
   const { go, query } = useOffice();
   const onSubmit = (event: TargetedEvent<HTMLFormElement>): void => {
     event.preventDefault();
-    go(withQuery("/search", valuesOf(event.currentTarget)));
+    go(withQuery("/search", readFormValues(event.currentTarget)));
   };
   return (
     <form class="search" key={query.get("for")} onSubmit={onSubmit}>
@@ -50,12 +50,12 @@ function useSearchResults<Row>(paths: readonly string[], keyOf: (row: Row) => nu
   });
 }
 
-export function Search(): JSX.Element {
+export function SearchResultsScreen(): JSX.Element {
   const { query, may } = useOffice();
   const text = query.get("for") ?? "";
   const by = (list: string, filters: readonly string[]): readonly string[] =>
     filters.map((filter) =>
-      withQuery(list, { [filter]: text, ...(filter !== "sku" && { limit: shownRows }) }),
+      withQuery(list, { [filter]: text, ...(filter !== "sku" && { limit: resultsPerQueryMax }) }),
     );
   const numbered = /^#?\d+$/.test(text) ? [`orders/${text.replace("#", "")}`] : [];
   const orderPaths = [
@@ -75,15 +75,15 @@ export function Search(): JSX.Element {
           title="Orders"
           aside={may("read") && <Link to={withQuery("/orders", { q: text })}>Search older orders too</Link>}
         >
-          <Await loaded={orders}>
+          <WhenLoaded loaded={orders}>
             {(rows) => <OrderTable rows={rows} empty="No recent order matches." />}
-          </Await>
+          </WhenLoaded>
         </Section>
       )}
       <Section title="Items">
-        <Await loaded={items}>
+        <WhenLoaded loaded={items}>
           {(rows) => (
-            <List<Api["Item"]>
+            <DataTable<Api["Item"]>
               label="Items"
               rows={rows}
               empty="No item matches."
@@ -95,11 +95,11 @@ export function Search(): JSX.Element {
                   "Orders",
                   ({ name }) => <Link to={withQuery("/orders", { uses: name })}>View orders</Link>,
                 ],
-                ["Available", unitsOf, "number"],
+                ["Available", renderAvailableUnits, "number"],
               ]}
             />
           )}
-        </Await>
+        </WhenLoaded>
       </Section>
     </div>
   );

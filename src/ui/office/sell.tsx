@@ -3,30 +3,30 @@
  */
 import type { FunctionComponent, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Empty } from "../shared/parts.tsx";
-import { Holds } from "./holds.tsx";
-import { Import } from "./import.tsx";
+import { EmptyState } from "../shared/parts.tsx";
+import { HoldsScreen } from "./holds.tsx";
+import { ImportScreen } from "./import.tsx";
 import { ItemList } from "./item-list.tsx";
 import { ItemPage } from "./item-page.tsx";
-import { Keys } from "./keys.tsx";
-import { Locations } from "./locations.tsx";
+import { ApiKeysScreen } from "./keys.tsx";
+import { LocationsScreen } from "./locations.tsx";
 import {
-  type Addresses,
   type Api,
   type MarketApi,
   type Office,
   OfficeContext,
+  type OfficeNavigation,
   type Scope,
 } from "./office.ts";
 import { OrderList } from "./order-list.tsx";
 import { OrderPage } from "./order-page.tsx";
-import { Overview } from "./overview.tsx";
+import { OverviewScreen } from "./overview.tsx";
 import { Heading } from "./pieces.tsx";
-import { Sales } from "./sales.tsx";
-import { Search, SearchBox } from "./search.tsx";
-import { ToShip } from "./to-ship.tsx";
-import { WaitingLists } from "./waiting-lists.tsx";
-import { Webhooks } from "./webhooks.tsx";
+import { SalesScreen } from "./sales.tsx";
+import { SearchBox, SearchResultsScreen } from "./search.tsx";
+import { ToShipScreen } from "./to-ship.tsx";
+import { WaitingListsScreen } from "./waiting-lists.tsx";
+import { WebhooksScreen } from "./webhooks.tsx";
 
 interface SellScreen {
   readonly path: string;
@@ -40,32 +40,37 @@ interface SellScreen {
   readonly DetailPage?: FunctionComponent<{ readonly id: string }>;
 }
 
-const anyScope = ["read", "checkout", "stock"] as const;
+const generalScopes = ["read", "checkout", "stock"] as const;
 
 const screens: readonly SellScreen[] = [
-  { path: "/", title: "Overview", scopes: ["read"], Page: Overview },
+  { path: "/", title: "Overview", scopes: ["read"], Page: OverviewScreen },
   { path: "/orders", title: "Orders", scopes: ["read", "checkout"], Page: OrderList, DetailPage: OrderPage },
-  { path: "/ship", title: "To ship", scopes: ["read", "fulfill"], Page: ToShip },
-  { path: "/items", title: "Items", scopes: anyScope, Page: ItemList, DetailPage: ItemPage },
-  { path: "/holds", title: "Holds", scopes: ["read", "checkout"], Page: Holds },
-  { path: "/sales", title: "Sales", scopes: anyScope, Page: Sales },
-  { path: "/waiting", title: "Waiting lists", scopes: ["read", "checkout"], Page: WaitingLists },
-  { path: "/locations", title: "Locations", scopes: anyScope, Page: Locations },
-  { path: "/import", title: "Import", scopes: ["stock"], Page: Import },
-  { path: "/keys", title: "Keys", scopes: ["admin"], Page: Keys },
-  { path: "/webhooks", title: "Webhooks", scopes: ["admin"], Page: Webhooks },
+  { path: "/ship", title: "To ship", scopes: ["read", "fulfill"], Page: ToShipScreen },
+  { path: "/items", title: "Items", scopes: generalScopes, Page: ItemList, DetailPage: ItemPage },
+  { path: "/holds", title: "Holds", scopes: ["read", "checkout"], Page: HoldsScreen },
+  { path: "/sales", title: "Sales", scopes: generalScopes, Page: SalesScreen },
+  { path: "/waiting", title: "Waiting lists", scopes: ["read", "checkout"], Page: WaitingListsScreen },
+  { path: "/locations", title: "Locations", scopes: generalScopes, Page: LocationsScreen },
+  { path: "/import", title: "Import", scopes: ["stock"], Page: ImportScreen },
+  { path: "/keys", title: "Keys", scopes: ["admin"], Page: ApiKeysScreen },
+  { path: "/webhooks", title: "Webhooks", scopes: ["admin"], Page: WebhooksScreen },
 ];
 
 /** The search results screen is not in the navigation menu. It is reached only through the search box. */
-const searchResultsScreen: SellScreen = { path: "/search", title: "Search", scopes: anyScope, Page: Search };
+const searchResultsScreen: SellScreen = {
+  path: "/search",
+  title: "Search",
+  scopes: generalScopes,
+  Page: SearchResultsScreen,
+};
 
-const messageMs = { here: 10_000, elsewhere: 3_000 } as const;
+const toastDurationMs = { here: 10_000, elsewhere: 3_000 } as const;
 
-const allows = (has: readonly Scope[], needed: readonly Scope[]): boolean =>
+const hasAnyScope = (has: readonly Scope[], needed: readonly Scope[]): boolean =>
   has.some((scope) => scope === "admin" || needed.includes(scope));
 
-export const sellScreens = (scopes: readonly Scope[]): readonly SellScreen[] =>
-  screens.filter((each) => allows(scopes, each.scopes));
+export const allowedSellScreens = (scopes: readonly Scope[]): readonly SellScreen[] =>
+  screens.filter((each) => hasAnyScope(scopes, each.scopes));
 
 /**
  * Finds the screen for a path such as `/orders/7`. `screen` is undefined if it does not exist or `scopes` do not allow
@@ -76,17 +81,17 @@ export function sellScreenAt(
   scopes: readonly Scope[],
 ): { screen: SellScreen | undefined; id: string | undefined } {
   const [, path, id] = /^(\/[a-z]*)(?:\/(\d+))?(?:\?|$)/.exec(place) ?? [];
-  const allowed = [...sellScreens(scopes), searchResultsScreen];
+  const allowed = [...allowedSellScreens(scopes), searchResultsScreen];
   return {
     screen: allowed.find((each) => each.path === path) ?? (path === "/" ? allowed[0] : undefined),
     id,
   };
 }
 
-export function Sell(props: {
+export function SellArea(props: {
   readonly place: string;
   readonly caller: Api["Caller"];
-  readonly addresses: Addresses;
+  readonly addresses: OfficeNavigation;
   readonly api: MarketApi;
 }): JSX.Element {
   const { place, caller, addresses, api } = props;
@@ -98,7 +103,7 @@ export function Sell(props: {
   useEffect(() => {
     const timer = setTimeout(
       () => setLatest({ changes, message: "" }),
-      shownAt.current.place === place ? messageMs.here : messageMs.elsewhere,
+      shownAt.current.place === place ? toastDurationMs.here : toastDurationMs.elsewhere,
     );
     return () => clearTimeout(timer);
   }, [changes, place]);
@@ -107,7 +112,7 @@ export function Sell(props: {
   const office: Office = {
     ...{ ...addresses, ...api, caller, changes },
     query: new URLSearchParams(/\?.*/.exec(place)?.[0]),
-    may: (...needed) => allows(scopes, needed),
+    may: (...needed) => hasAnyScope(scopes, needed),
     done: (text) => setLatest((before) => ({ changes: before.changes + 1, message: text })),
     money: (minor) => amounts.format(minor / 10 ** decimals),
   };
@@ -115,12 +120,12 @@ export function Sell(props: {
   const missing = (
     <div class="stack">
       <Heading title="Not here" />
-      <Empty>There is no such screen, or you have no right to see it.</Empty>
+      <EmptyState>There is no such screen, or you have no right to see it.</EmptyState>
     </div>
   );
   return (
     <OfficeContext.Provider value={office}>
-      {allows(scopes, anyScope) && <SearchBox />}
+      {hasAnyScope(scopes, generalScopes) && <SearchBox />}
       {id !== undefined && found?.DetailPage ? (
         <found.DetailPage id={id} key={id} />
       ) : found ? (

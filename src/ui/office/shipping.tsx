@@ -2,10 +2,10 @@
 import type { JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import type { Values } from "./form-values.ts";
+import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
-import { type Api, useOffice, useRead } from "./office.ts";
-import { Badge, List } from "./pieces.tsx";
+import { type Api, useApiGet, useOffice } from "./office.ts";
+import { Badge, DataTable } from "./pieces.tsx";
 
 type Order = Pick<Api["PackingOrder"], "number" | "lines" | "fulfillments">;
 
@@ -17,7 +17,7 @@ export const unshippedLines = ({ lines }: Order) =>
  * option.
  */
 export function useLocationField(unnamed: string): JSX.Element | false {
-  const { data = [] } = useRead<readonly Api["Location"][]>("locations");
+  const { data = [] } = useApiGet<readonly Api["Location"][]>("locations");
   const options = data.map(({ name }) => [name, name] as const);
   return (
     data.length > 1 && <Field label="Shipped from" name="location" options={[["", unnamed], ...options]} />
@@ -29,7 +29,7 @@ export function Fulfillments({ order }: { readonly order: Order }): JSX.Element 
   const path = `to-ship/${order.number}/fulfillments`;
   const locationField = useLocationField("Where the units are booked");
   const open = unshippedLines(order);
-  const fulfill = async ({ tracking, location, ...values }: Values): Promise<string> => {
+  const fulfill = async ({ tracking, location, ...values }: FormValues): Promise<string> => {
     const lines = open
       .map(({ line }) => ({ line, quantity: Number(values[`line-${line}`]) }))
       .filter(({ quantity }) => quantity > 0);
@@ -37,7 +37,7 @@ export function Fulfillments({ order }: { readonly order: Order }): JSX.Element 
     await request("POST", path, { lines, ...(tracking && { tracking }), ...(location && { location }) });
     return "The units are fulfilled.";
   };
-  const correct = async (id: number, { tracking }: Values): Promise<string> => {
+  const correct = async (id: number, { tracking }: FormValues): Promise<string> => {
     await request("POST", `${path}/tracking`, { id, tracking: tracking || null });
     return "The tracking is saved.";
   };
@@ -78,7 +78,7 @@ export function Fulfillments({ order }: { readonly order: Order }): JSX.Element 
   );
   return (
     <Section title="Fulfillments" aside={action}>
-      <List<Api["Fulfillment"]>
+      <DataTable<Api["Fulfillment"]>
         label="Fulfillments"
         rows={order.fulfillments ?? []}
         empty="Nothing is fulfilled yet."

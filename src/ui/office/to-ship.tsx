@@ -7,33 +7,33 @@ import { useState } from "preact/hooks";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import type { Values } from "./form-values.ts";
-import { DialogButton, Filters } from "./forms.tsx";
-import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
-import { Await, ExportButton, Heading, Link, List, Pager } from "./pieces.tsx";
+import type { FormValues } from "./form-values.ts";
+import { DialogButton, FilterForm } from "./forms.tsx";
+import { type Api, useApiGet, useApiList, useOffice, withQuery } from "./office.ts";
+import { DataTable, ExportButton, Heading, Link, Pager, WhenLoaded } from "./pieces.tsx";
 import { Fulfillments, unshippedLines, useLocationField } from "./shipping.tsx";
 import { TrackingImport } from "./tracking-import.tsx";
 
 type Order = Api["PackingOrder"];
 
-const pageRows = 500;
+const rowsPerPage = 500;
 
-const refundedMark = <strong class="failure">Fully refunded</strong>;
+const fullyRefundedLabel = <strong class="failure">Fully refunded</strong>;
 
-const recipient = ({ customer = "–", metadata = {} }: Order): ComponentChildren => [
+const renderRecipient = ({ customer = "–", metadata = {} }: Order): ComponentChildren => [
   customer,
   ...Object.entries(metadata).map(([key, text]) => <small key={key}>{`${key}: ${text}`}</small>),
 ];
 
-const contents = (order: Order): ComponentChildren => [
+const renderUnshippedLines = (order: Order): ComponentChildren => [
   unshippedLines(order)
     .map(({ quantity, name }) => `${quantity} × ${name}`)
     .join(", "),
-  order.fullyRefunded && <small>{refundedMark}</small>,
+  order.fullyRefunded && <small>{fullyRefundedLabel}</small>,
 ];
 
 /** The stock location of the order's units if they are all at the same one. Otherwise undefined. */
-const locationOf = ({ parts }: Order): string | undefined =>
+const singlePickLocation = ({ parts }: Order): string | undefined =>
   parts.every(({ location }) => location === parts[0]?.location) ? parts[0]?.location : undefined;
 
 /** The units to take from the shelves, by location and item. */
@@ -45,7 +45,7 @@ function PickList({ orders }: { readonly orders: readonly Order[] }): JSX.Elemen
   }
   return (
     <Section title={`Pick list for ${plural(orders.length, "order")}`}>
-      <List
+      <DataTable
         label="Pick list"
         rows={[...picks.values()].sort(
           (a, b) => a.location.localeCompare(b.location) || a.name.localeCompare(b.name),
@@ -61,22 +61,22 @@ function PickList({ orders }: { readonly orders: readonly Order[] }): JSX.Elemen
   );
 }
 
-function OneOrder({ number }: { readonly number: string }): JSX.Element {
-  const loaded = useRead<Order>(`to-ship/${encodeURIComponent(number)}`);
+function OrderParcels({ number }: { readonly number: string }): JSX.Element {
+  const loaded = useApiGet<Order>(`to-ship/${encodeURIComponent(number)}`);
   return (
     <div class="stack">
       <Heading title={`Parcels of order #${number}`} />
-      <Await loaded={loaded}>
+      <WhenLoaded loaded={loaded}>
         {(order) => (
           <>
             <div class="card">
-              <List<Order>
+              <DataTable<Order>
                 label="Order"
                 rows={[order]}
                 empty=""
                 columns={[
-                  ["Customer", recipient],
-                  ["To ship", contents],
+                  ["Customer", renderRecipient],
+                  ["To ship", renderUnshippedLines],
                 ]}
               />
             </div>
@@ -84,18 +84,18 @@ function OneOrder({ number }: { readonly number: string }): JSX.Element {
             <PickList orders={[order]} />
           </>
         )}
-      </Await>
+      </WhenLoaded>
     </div>
   );
 }
 
-function OpenOrders(): JSX.Element {
+function UnshippedOrders(): JSX.Element {
   const locationField = useLocationField("As in the pick list");
   const { query, request, may } = useOffice();
   // The list does not refresh by itself, so that no order is added between printing it and marking it shipped.
-  const list = useList<Order>(
-    (after = query.get("after") ?? "") => withQuery("to-ship", { limit: pageRows, after }),
-    pageRows,
+  const list = useApiList<Order>(
+    (after = query.get("after") ?? "") => withQuery("to-ship", { limit: rowsPerPage, after }),
+    rowsPerPage,
   );
   const [numbers, select] = useState<readonly number[]>([]);
   const rows = list.data?.rows ?? [];
@@ -104,10 +104,10 @@ function OpenOrders(): JSX.Element {
   const picked = selected.length === 0 ? paid : selected;
   // Orders are removed from this set as they are fulfilled, so that a retry resumes with the order that failed.
   const left = new Set(selected);
-  const run = async (values: Values): Promise<string> => {
+  const run = async (values: FormValues): Promise<string> => {
     for (const order of left) {
       const lines = unshippedLines(order).map(({ line, quantity }) => ({ line, quantity }));
-      const location = values.location === "" ? locationOf(order) : values.location;
+      const location = values.location === "" ? singlePickLocation(order) : values.location;
       await request("POST", `to-ship/${order.number}/fulfillments`, { lines, location }).catch(
         ({ message }: Error) => {
           throw new Error(
@@ -153,17 +153,17 @@ function OpenOrders(): JSX.Element {
           </DialogButton>
         )}
       </Heading>
-      <Filters
+      <FilterForm
         path="/ship"
         submit="Open"
         fields={[{ label: "Order number", name: "order", type: "number", min: 0 }]}
       />
       {may("checkout", "fulfill") && <TrackingImport />}
-      <Await loaded={list}>
+      <WhenLoaded loaded={list}>
         {({ next }) => (
           <div class="card">
             {next !== undefined && <p class="odd">Newer orders are on the next page.</p>}
-            <List<Order>
+            <DataTable<Order>
               label="Orders to ship"
               rows={rows}
               keyOf={({ number }) => number}
@@ -171,20 +171,20 @@ function OpenOrders(): JSX.Element {
               columns={[
                 ["Order", choice, "plain"],
                 ["Placed", ({ at }) => formatDateTime(at), "extra"],
-                ["Customer", recipient],
-                ["Items", contents],
+                ["Customer", renderRecipient],
+                ["Items", renderUnshippedLines],
               ]}
             />
             <Pager path="/ship" cursor="after" next={next} />
           </div>
         )}
-      </Await>
+      </WhenLoaded>
       {picked.length > 0 && <PickList orders={picked} />}
     </div>
   );
 }
 
-export function ToShip(): JSX.Element {
+export function ToShipScreen(): JSX.Element {
   const number = useOffice().query.get("order");
-  return number === null ? <OpenOrders /> : <OneOrder number={number} />;
+  return number === null ? <UnshippedOrders /> : <OrderParcels number={number} />;
 }

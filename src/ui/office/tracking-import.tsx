@@ -4,16 +4,16 @@ import { useState } from "preact/hooks";
 import { plural } from "../shared/format.ts";
 import { ActionButton } from "../shared/parts.tsx";
 import { type Api, useOffice } from "./office.ts";
-import { List } from "./pieces.tsx";
+import { DataTable } from "./pieces.tsx";
 
-type Summary = Api["ImportedParcels"];
+type TrackingImportSummary = Api["ImportedParcels"];
 
 export function TrackingImport(): JSX.Element {
   const { request, done } = useOffice();
-  const [latest, setLatest] = useState<Summary & { readonly file: Blob }>();
+  const [latest, setLatest] = useState<TrackingImportSummary & { readonly file: Blob }>();
   const [failure, setFailure] = useState("");
   const send = async (file: Blob, dryRun: boolean): Promise<void> => {
-    const { data } = await request<Summary>("POST", `to-ship/import?dryRun=${dryRun}`, file);
+    const { data } = await request<TrackingImportSummary>("POST", `to-ship/import?dryRun=${dryRun}`, file);
     setLatest({ ...data, file });
     if (!dryRun) done(`${plural(data.shipped, "parcel")} fulfilled.`);
   };
@@ -51,7 +51,7 @@ export function TrackingImport(): JSX.Element {
         </p>
       )}
       {latest && latest.problems.length > 0 && (
-        <List
+        <DataTable
           label="Refused parcels"
           rows={latest.problems}
           empty=""

@@ -2,16 +2,16 @@
 import type { JSX } from "preact";
 import { formatInteger, plural } from "../shared/format.ts";
 import { formatDateTime } from "./days.ts";
-import { DialogButton, Filters } from "./forms.tsx";
-import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
-import { Await, customerLink, Heading, List, Pager } from "./pieces.tsx";
+import { DialogButton, FilterForm } from "./forms.tsx";
+import { type Api, useApiGet, useApiList, useOffice, withQuery } from "./office.ts";
+import { customerLink, DataTable, Heading, Pager, WhenLoaded } from "./pieces.tsx";
 
-type Entry = Api["WaitingListEntry"];
+type WaitingListEntry = Api["WaitingListEntry"];
 
-const pageRows = 50;
+const rowsPerPage = 50;
 const refreshMs = 10_000;
 
-function PauseOffers({ paused }: Api["OfferState"]): JSX.Element {
+function PauseOffersDialog({ paused }: Api["OfferState"]): JSX.Element {
   const { request } = useOffice();
   const run = async (): Promise<string> => {
     await request("PATCH", "waiting-list/offers", { paused: !paused });
@@ -27,7 +27,7 @@ function PauseOffers({ paused }: Api["OfferState"]): JSX.Element {
   );
 }
 
-function RemoveAll({
+function RemoveAllEntriesDialog({
   name,
   customer,
 }: Readonly<Record<"name" | "customer", string | undefined>>): JSX.Element {
@@ -54,14 +54,14 @@ function RemoveAll({
   );
 }
 
-export function WaitingLists(): JSX.Element {
+export function WaitingListsScreen(): JSX.Element {
   const { query, request, may } = useOffice();
   const { customer, item: name, after } = Object.fromEntries(query);
   const pathOf = (next: string | number | undefined = after): string =>
-    withQuery("waiting-list", { customer, name, limit: pageRows, after: next });
-  const list = useList<Entry>(pathOf, pageRows, refreshMs);
-  const { data: offers } = useRead<Api["OfferState"]>("waiting-list/offers", refreshMs);
-  const remove = ({ id, name: item, customer: who = "The customer" }: Entry): JSX.Element => {
+    withQuery("waiting-list", { customer, name, limit: rowsPerPage, after: next });
+  const list = useApiList<WaitingListEntry>(pathOf, rowsPerPage, refreshMs);
+  const { data: offers } = useApiGet<Api["OfferState"]>("waiting-list/offers", refreshMs);
+  const remove = ({ id, name: item, customer: who = "The customer" }: WaitingListEntry): JSX.Element => {
     const run = async (): Promise<string> => {
       await request("DELETE", `waiting-list/${id}`);
       return `${who} no longer waits for ${item}.`;
@@ -77,23 +77,23 @@ export function WaitingLists(): JSX.Element {
   return (
     <div class="stack">
       <Heading title={`Waiting lists${offers?.paused ? " (offers are paused)" : ""}`}>
-        {may("stock") && offers && <PauseOffers {...offers} />}
+        {may("stock") && offers && <PauseOffersDialog {...offers} />}
         {may("checkout") && (customer ?? name) !== undefined && Boolean(list.data?.rows.length) && (
-          <RemoveAll name={name} customer={customer} />
+          <RemoveAllEntriesDialog name={name} customer={customer} />
         )}
       </Heading>
       <div class="card">
-        <Filters
+        <FilterForm
           path="/waiting"
           fields={[
             { label: "Customer", name: "customer" },
             { label: "Item", name: "item" },
           ]}
         />
-        <Await loaded={list}>
+        <WhenLoaded loaded={list}>
           {({ rows, next }) => (
             <>
-              <List<Entry>
+              <DataTable<WaitingListEntry>
                 label="Waiting customers"
                 rows={rows}
                 keyOf={({ id }) => id}
@@ -109,7 +109,7 @@ export function WaitingLists(): JSX.Element {
               <Pager path="/waiting" cursor="after" next={next} />
             </>
           )}
-        </Await>
+        </WhenLoaded>
       </div>
     </div>
   );

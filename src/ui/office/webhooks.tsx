@@ -4,15 +4,15 @@ import { useState } from "preact/hooks";
 import { ActionButton } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import { DialogButton, Field } from "./forms.tsx";
-import { type Api, useOffice, useRead } from "./office.ts";
-import { Await, Badge, Heading, Link, List, Secret } from "./pieces.tsx";
+import { type Api, useApiGet, useOffice } from "./office.ts";
+import { Badge, DataTable, Heading, Link, NewSecretCard, WhenLoaded } from "./pieces.tsx";
 
 type Webhook = Api["Webhook"];
-type WithSecret = Webhook & { readonly secret: string };
+type WebhookWithSecret = Webhook & { readonly secret: string };
 
 const refreshMs = 5_000;
 
-const networkErrors: Readonly<Record<string, string>> = {
+const networkErrorTexts: Readonly<Record<string, string>> = {
   ECONNREFUSED: "nothing listens at this address",
   ECONNRESET: "the receiver has cut the connection",
   ENOTFOUND: "the address's name is unknown",
@@ -20,7 +20,7 @@ const networkErrors: Readonly<Record<string, string>> = {
 
 export function WebhookWarning(): JSX.Element | null {
   const stuck =
-    useRead<readonly Webhook[]>("webhooks", refreshMs).data?.filter(({ status }) => status !== "active") ??
+    useApiGet<readonly Webhook[]>("webhooks", refreshMs).data?.filter(({ status }) => status !== "active") ??
     [];
   return stuck.length === 0 ? null : (
     <p class="card failure" role="alert">
@@ -30,12 +30,12 @@ export function WebhookWarning(): JSX.Element | null {
   );
 }
 
-export function Webhooks(): JSX.Element {
+export function WebhooksScreen(): JSX.Element {
   const { request, done } = useOffice();
-  const webhooks = useRead<readonly Webhook[]>("webhooks", refreshMs);
-  const [made, setMade] = useState<WithSecret>();
+  const webhooks = useApiGet<readonly Webhook[]>("webhooks", refreshMs);
+  const [made, setMade] = useState<WebhookWithSecret>();
   const getSecret = async (path: string, body: object, message: string): Promise<string> => {
-    setMade((await request<WithSecret>("POST", path, body)).data);
+    setMade((await request<WebhookWithSecret>("POST", path, body)).data);
     return message;
   };
   const actions = ({ id, url, status }: Webhook): JSX.Element => {
@@ -75,11 +75,11 @@ export function Webhooks(): JSX.Element {
           <Field label="Address" name="url" type="url" required hint="It gets every change from now on." />
         </DialogButton>
       </Heading>
-      {made && <Secret title={`The secret that signs for ${made.url}`} secret={made.secret} />}
+      {made && <NewSecretCard title={`The secret that signs for ${made.url}`} secret={made.secret} />}
       <div class="card">
-        <Await loaded={webhooks}>
+        <WhenLoaded loaded={webhooks}>
           {(rows) => (
-            <List<Webhook>
+            <DataTable<Webhook>
               label="Webhooks"
               rows={rows}
               keyOf={({ id }) => id}
@@ -92,7 +92,7 @@ export function Webhooks(): JSX.Element {
                       {url}
                       {error && (
                         <small class="bad">
-                          Last error: {networkErrors[error] ?? error}.
+                          Last error: {networkErrorTexts[error] ?? error}.
                           {failingSince && ` Failing since ${formatDateTime(failingSince)}.`}
                         </small>
                       )}
@@ -104,7 +104,7 @@ export function Webhooks(): JSX.Element {
               ]}
             />
           )}
-        </Await>
+        </WhenLoaded>
       </div>
     </div>
   );

@@ -13,7 +13,7 @@ export interface MarketReply {
   readonly tookMs: number;
 }
 
-export interface Actions {
+export interface ConsoleActions {
   /** Show the screen with this path, such as `/timeline`. */
   go(path: string): void;
   /** Injects or ends a fault, and resolves to a description of the result. Rejects with a message for the user. */

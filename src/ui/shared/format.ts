@@ -1,7 +1,7 @@
 /** Formats and parses numbers, times and prices for the console and the back office. */
 
 /** Formats a Unix time in milliseconds as the local time of day, such as `14:05:09.123`. */
-export function timeOfDay(at: number, withMilliseconds = true): string {
+export function formatTimeOfDay(at: number, withMilliseconds = true): string {
   const date = new Date(at);
   const seconds = date.toTimeString().slice(0, 8);
   return withMilliseconds ? `${seconds}.${String(date.getMilliseconds()).padStart(3, "0")}` : seconds;

@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { components } from "../../client/api.generated.ts";
 import { type ApiError, plainMessage } from "../model/plain-message.ts";
-import type { Actions, MarketReply } from "./actions.ts";
+import type { ConsoleActions, MarketReply } from "./actions.ts";
 
 export type Api = components["schemas"];
 export type Item = Api["Item"];
@@ -13,13 +13,13 @@ export type Order = Api["Order"];
  * Whether the item is not a bundle and keeps all its stock at the default location, so that a simple `delta` can adjust
  * it.
  */
-export const hasOneStock = ({ uses, locations }: Item): boolean => (uses ?? locations) === undefined;
+export const hasSimpleStock = ({ uses, locations }: Item): boolean => (uses ?? locations) === undefined;
 
-export const money = (amount: number, currency: string): string =>
+export const formatMoney = (amount: number, currency: string): string =>
   new Intl.NumberFormat("en", { style: "currency", currency }).format(amount);
 
 /** Returns the `data` of a successful reply. For an error reply, throws an `Error` with the market's message. */
-export function dataOf<Data>({ status, body }: MarketReply): Data {
+export function unwrapReply<Data>({ status, body }: MarketReply): Data {
   const { data, error } = (typeof body === "object" && body !== null ? body : {}) as {
     readonly data?: Data;
     readonly error?: ApiError;
@@ -28,7 +28,7 @@ export function dataOf<Data>({ status, body }: MarketReply): Data {
   throw new Error(error ? plainMessage(error) : `The market answered with status ${status}.`);
 }
 
-export interface Loaded<Data> {
+export interface LoadState<Data> {
   readonly data: Data | undefined;
   readonly failure: string;
   reload(): void;
@@ -38,7 +38,7 @@ export interface Loaded<Data> {
  * A hook that calls `load` when `key` changes, and then every `everyMs` if the page is visible and no load is running.
  * The previous data stays available during a reload and after a failed one, so callers should show `failure` beside it.
  */
-export function useLoaded<Data>(key: string, load: () => Promise<Data>, everyMs?: number): Loaded<Data> {
+export function useLoaded<Data>(key: string, load: () => Promise<Data>, everyMs?: number): LoadState<Data> {
   const [version, setVersion] = useState(0);
   const [loaded, setLoaded] = useState<{ key: string; data: Data | undefined; failure: string }>();
   const reload = (): void => setVersion((now) => now + 1);
@@ -73,7 +73,7 @@ export function useLoaded<Data>(key: string, load: () => Promise<Data>, everyMs?
   return { data: isCurrent ? loaded.data : undefined, failure: isCurrent ? loaded.failure : "", reload };
 }
 
-const pageItems = 200;
+const loadedItemsMax = 200;
 
-export const loadItems = async (actions: Actions, resource: string): Promise<readonly Item[]> =>
-  dataOf(await actions.market("GET", `${resource}?limit=${pageItems}`));
+export const loadItems = async (actions: ConsoleActions, resource: string): Promise<readonly Item[]> =>
+  unwrapReply(await actions.market("GET", `${resource}?limit=${loadedItemsMax}`));

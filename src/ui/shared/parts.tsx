@@ -2,15 +2,15 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { commandLines, type FaultRequest } from "../model/faults.ts";
-import type { Rights } from "../model/frames.ts";
+import { type FaultRequest, faultCommandLines } from "../model/faults.ts";
+import type { ConsolePermissions } from "../model/frames.ts";
 import type { ViewState } from "../model/view-state.ts";
-import type { Actions } from "./actions.ts";
+import type { ConsoleActions } from "./actions.ts";
 
 /** The props that every screen receives. */
 export interface ScreenProps {
   readonly state: ViewState;
-  readonly actions: Actions;
+  readonly actions: ConsoleActions;
 }
 
 export function Section(props: {
@@ -30,7 +30,7 @@ export function Section(props: {
 }
 
 /** Displays shell commands. */
-export function Command({ lines }: { readonly lines: readonly string[] }): JSX.Element {
+export function ShellCommands({ lines }: { readonly lines: readonly string[] }): JSX.Element {
   return <code class="command">{lines.join("\n")}</code>;
 }
 
@@ -80,14 +80,14 @@ export function ActionButton(props: {
 }
 
 /** Offers a fix as a shell command, and also as a button if the console has the permission. */
-export function Remedy(
+export function SuggestedFix(
   props: ScreenProps & { readonly request: FaultRequest; readonly label: string },
 ): JSX.Element {
   const { state, actions, request, label } = props;
   return (
     <div class="remedy">
       {state.rights.lab && <ActionButton label={label} kind="primary" run={() => actions.fault(request)} />}
-      <Command lines={commandLines(request, state)} />
+      <ShellCommands lines={faultCommandLines(request, state)} />
     </div>
   );
 }
@@ -149,14 +149,14 @@ export function StaleDataWarning({ failure }: { readonly failure: string }): JSX
   );
 }
 
-export function Empty({ children }: { readonly children?: ComponentChildren }): JSX.Element {
+export function EmptyState({ children }: { readonly children?: ComponentChildren }): JSX.Element {
   return <p class="empty">{children}</p>;
 }
 
 /** Explains how to open a console with a permission that this console lacks. `text` introduces the command. */
 export function MissingPermission(props: {
   readonly state: ViewState;
-  readonly right: keyof Rights;
+  readonly right: keyof ConsolePermissions;
   readonly text: string;
 }): JSX.Element | null {
   const { state, right, text } = props;

@@ -4,15 +4,15 @@
  */
 import type { JSX } from "preact";
 import { type ListedSale, salesByItem } from "../model/sales.ts";
-import type { Actions } from "./actions.ts";
+import type { ConsoleActions } from "./actions.ts";
 import { formatInteger, plural } from "./format.ts";
-import { dataOf, type Item, useLoaded } from "./market-data.ts";
+import { type Item, unwrapReply, useLoaded } from "./market-data.ts";
 
 const refreshMs = 3_000;
-const countedEntriesMax = 100;
+const countedWaitingCustomersMax = 100;
 
 interface QueuesProps {
-  readonly actions: Actions;
+  readonly actions: ConsoleActions;
   readonly item: Item;
   /** All items that the screen has loaded. If `item` is a bundle, they show which products its components belong to. */
   readonly items: readonly Item[];
@@ -21,12 +21,17 @@ interface QueuesProps {
 async function describeQueues({ actions, item, items }: QueuesProps): Promise<string[]> {
   const [ofSales, ofList] = await Promise.all([
     actions.market("GET", "-/sales"),
-    actions.market("GET", `-/waiting-list?name=${encodeURIComponent(item.name)}&limit=${countedEntriesMax}`),
+    actions.market(
+      "GET",
+      `-/waiting-list?name=${encodeURIComponent(item.name)}&limit=${countedWaitingCustomersMax}`,
+    ),
   ]);
-  const sale = salesByItem(items, dataOf<readonly ListedSale[]>(ofSales)).get(item.name);
-  const { length } = dataOf<readonly unknown[]>(ofList);
+  const sale = salesByItem(items, unwrapReply<readonly ListedSale[]>(ofSales)).get(item.name);
+  const { length } = unwrapReply<readonly unknown[]>(ofList);
   const customers =
-    length === countedEntriesMax ? `${formatInteger(length)} or more customers` : plural(length, "customer");
+    length === countedWaitingCustomersMax
+      ? `${formatInteger(length)} or more customers`
+      : plural(length, "customer");
   return [
     sale &&
       `It is in the sale "${sale.name}", which is ${sale.status}. Buyers wait in its queue; orders of this console pass them.`,

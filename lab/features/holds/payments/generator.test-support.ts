@@ -6,7 +6,7 @@ import { itemId, orderNumber, position, ticks } from "../../../../src/lib/units.
 import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
 import { holdId } from "../generator.test-support.ts";
 
-const settle: fc.Arbitrary<CommandOf<"settle-hold">> = fc
+const settleHoldCommand: fc.Arbitrary<CommandOf<"settle-hold">> = fc
   .tuple(
     requestId,
     holdId,
@@ -27,10 +27,13 @@ const settle: fc.Arbitrary<CommandOf<"settle-hold">> = fc
     ...(reference !== null && { reference }),
   }));
 
-const keptPayment = fc.constantFrom({}, { refused: { payment: 7, cause: "paid-twice" }, reference: "kept" });
+const refusedPaymentFields = fc.constantFrom(
+  {},
+  { refused: { payment: 7, cause: "paid-twice" }, reference: "kept" },
+);
 
-const keepRefund: fc.Arbitrary<CommandOf<"keep-refund">> = fc
-  .tuple(holdId, keptPayment)
+const keepRefundCommand: fc.Arbitrary<CommandOf<"keep-refund">> = fc
+  .tuple(holdId, refusedPaymentFields)
   .map(([hold, payment]) => ({
     ...payment,
     kind: "keep-refund",
@@ -44,8 +47,8 @@ const keepRefund: fc.Arbitrary<CommandOf<"keep-refund">> = fc
   }));
 
 export const generator: CommandGenerator<typeof payments> = {
-  "settle-hold": { weight: 6, arbitrary: settle },
-  "keep-refund": { weight: 1, arbitrary: keepRefund },
+  "settle-hold": { weight: 6, arbitrary: settleHoldCommand },
+  "keep-refund": { weight: 1, arbitrary: keepRefundCommand },
   "keep-shipped-hold": {
     weight: 1,
     arbitrary: holdId.map((hold) => ({ kind: "keep-shipped-hold", hold, number: orderNumber(900) })),

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { itemDefaults } from "../../../../src/features/items/item-defaults.ts";
 import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
 
-const laterFields = fc.record(
+const optionalDefaultFields = fc.record(
   {
     keepsShipping: fc.constant(true as const),
     coversBundles: fc.boolean(),
@@ -16,11 +16,13 @@ const laterFields = fc.record(
 export const generator: CommandGenerator<typeof itemDefaults> = {
   "set-item-defaults": {
     weight: 2,
-    arbitrary: fc.tuple(requestId, fc.boolean(), laterFields).map(([id, requiresShipping, later]) => ({
-      kind: "set-item-defaults",
-      id,
-      requiresShipping,
-      ...later,
-    })),
+    arbitrary: fc
+      .tuple(requestId, fc.boolean(), optionalDefaultFields)
+      .map(([id, requiresShipping, later]) => ({
+        kind: "set-item-defaults",
+        id,
+        requiresShipping,
+        ...later,
+      })),
   },
 };

@@ -4,14 +4,14 @@
  */
 import type { Operation } from "../../../check/history.ts";
 import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
-import { type Purchase, slice, sum } from "./model-stock.ts";
-import { itemNames, itemReads, type Shop } from "./shop.ts";
-import { drawUses } from "./staff.ts";
+import { type Purchase, sliceLine, sum } from "./model-stock.ts";
+import { itemNames, itemReads, type LinkedItemsShop } from "./shop.ts";
+import { drawBundleEdit } from "./staff.ts";
 
 /** The durations of holds, in seconds. A hold of 600 s does not expire within a simulated run. */
-const holdLengths = [1, 1, 2, 600, 600] as const;
+const holdDurations = [1, 1, 2, 600, 600] as const;
 /** The largest number of units of one component that a bundle contains. */
-const usedUnitsMax = 3;
+const componentUnitsMax = 3;
 
 interface PlacedOrder {
   readonly number: number;
@@ -22,25 +22,27 @@ interface PlacedOrder {
 }
 
 export class Customers {
-  readonly #shop: Shop;
+  readonly #shop: LinkedItemsShop;
   /** The orders that can be cancelled or returned. An order is taken out of this list while a client is doing so. */
-  readonly #orders: PlacedOrder[] = [];
+  readonly #returnableOrders: PlacedOrder[] = [];
 
-  constructor(shop: Shop) {
+  constructor(shop: LinkedItemsShop) {
     this.#shop = shop;
   }
 
-  async act(client: number): Promise<void> {
+  async takeRandomAction(client: number): Promise<void> {
     const { schedule } = this.#shop.clients;
-    const [order] = schedule.chance(0.4) ? this.#orders.splice(schedule.between(0, 2), 1) : [];
-    if (order !== undefined) return this.#giveBack(client, order);
-    const purchase = this.#purchase();
-    if (schedule.chance(0.5)) return this.#fillBasket(client, purchase);
-    return schedule.chance(0.3) ? this.#orderDuringEdit(client, purchase) : this.#order(client, purchase);
+    const [order] = schedule.chance(0.4) ? this.#returnableOrders.splice(schedule.between(0, 2), 1) : [];
+    if (order !== undefined) return this.#cancelOrReturn(client, order);
+    const purchase = this.#drawPurchase();
+    if (schedule.chance(0.5)) return this.#holdAndChangeLines(client, purchase);
+    return schedule.chance(0.3)
+      ? this.#orderDuringEdit(client, purchase)
+      : this.#placeOrder(client, purchase);
   }
 
-  async #order(client: number, purchase: Purchase): Promise<void> {
-    this.#remember(purchase, await this.#shop.write(client, { kind: "order", ...purchase }));
+  async #placeOrder(client: number, purchase: Purchase): Promise<void> {
+    this.#rememberOrder(purchase, await this.#shop.write(client, { kind: "order", ...purchase }));
   }
 
   /**
@@ -48,15 +50,15 @@ export class Customers {
    * appended, but before it is applied.
    */
   async #orderDuringEdit(client: number, purchase: Purchase): Promise<void> {
-    const edit = drawUses(this.#shop);
+    const edit = drawBundleEdit(this.#shop);
     const lines = [{ item: edit.item, quantity: 1 }];
-    await Promise.all([this.#shop.write(client, edit), this.#order(client, { ...purchase, lines })]);
+    await Promise.all([this.#shop.write(client, edit), this.#placeOrder(client, { ...purchase, lines })]);
   }
 
-  #purchase(): Purchase {
+  #drawPurchase(): Purchase {
     const shop = this.#shop;
     const { schedule } = shop.clients;
-    const from = [...new Set([schedule.pick(shop.selling), schedule.pick(shop.selling)])];
+    const from = [...new Set([schedule.pick(shop.sellingLocations), schedule.pick(shop.sellingLocations)])];
     const sourcing = schedule.pick([
       {},
       {},
@@ -66,16 +68,16 @@ export class Customers {
       { split: false },
       { from, split: false },
     ]);
-    return { customer: shop.customer(), lines: shop.lines(), ...sourcing };
+    return { customer: shop.drawCustomer(), lines: shop.drawLines(), ...sourcing };
   }
 
-  #remember({ customer }: Purchase, placed: Operation | undefined): void {
+  #rememberOrder({ customer }: Purchase, placed: Operation | undefined): void {
     const { lines } = placed?.linked?.answer ?? {};
     if (placed?.number !== undefined && lines !== undefined)
-      this.#orders.push({ number: placed.number, customer, lines, left: [...lines] });
+      this.#returnableOrders.push({ number: placed.number, customer, lines, left: [...lines] });
   }
 
-  async #giveBack(client: number, order: PlacedOrder): Promise<void> {
+  async #cancelOrReturn(client: number, order: PlacedOrder): Promise<void> {
     const shop = this.#shop;
     const { schedule } = shop.clients;
     const { number, customer, lines, left } = order;
@@ -89,29 +91,30 @@ export class Customers {
     }
     const quantity = schedule.between(1, line.quantity);
     const restock = schedule.chance(0.9);
-    const where = restock && schedule.chance(0.5) && { location: shop.target(quantity * usedUnitsMax) };
+    const where = restock &&
+      schedule.chance(0.5) && { location: shop.drawTargetLocation(quantity * componentUnitsMax) };
     await shop.write(
       client,
       { kind: "return", customer, line, quantity, restock, ...where },
       { number, line: index },
     );
-    left[index] = slice(line, 0, line.quantity - quantity);
-    this.#orders.push(order);
+    left[index] = sliceLine(line, 0, line.quantity - quantity);
+    this.#returnableOrders.push(order);
   }
 
-  async #fillBasket(client: number, purchase: Purchase): Promise<void> {
+  async #holdAndChangeLines(client: number, purchase: Purchase): Promise<void> {
     const shop = this.#shop;
     const { schedule, http } = shop.clients;
-    const expiresIn = schedule.pick(holdLengths);
+    const expiresIn = schedule.pick(holdDurations);
     const made = (await shop.write(client, { kind: "hold", ...purchase, expiresIn }))?.linked?.answer;
     if (made?.hold === undefined) return;
     const { hold } = made;
-    shop.holds.push(hold);
+    shop.holdIds.push(hold);
     /** The hold as each answer showed it. */
     const known = [made];
     const change = async (): Promise<void> => {
       const items = known.at(-1)?.lines?.map(({ item }) => item) ?? [];
-      const lines = shop.lines([...items, ...items, schedule.pick(itemNames)]);
+      const lines = shop.drawLines([...items, ...items, schedule.pick(itemNames)]);
       const expected = schedule.chance(0.4) && { version: schedule.pick(known).version ?? 1 };
       const answer = (await shop.write(client, { kind: "change-hold", hold, lines, ...expected }))?.linked
         ?.answer;
@@ -128,7 +131,10 @@ export class Customers {
         { version, totalMinor },
         wrongTotal,
       ]);
-      this.#remember(purchase, await shop.write(client, { kind: "confirm", hold, ...expected }, { lines }));
+      this.#rememberOrder(
+        purchase,
+        await shop.write(client, { kind: "confirm", hold, ...expected }, { lines }),
+      );
     };
     const release = () => shop.write(client, { kind: "release", hold });
     for (let changes = schedule.between(0, 3); changes > 0; changes--) {
@@ -139,7 +145,7 @@ export class Customers {
     // Steps of one plan are sent concurrently, so that both requests can be in the log before the first is applied.
     const plan = schedule.pick([[pay], [pay], [change, pay], [change, release], []]);
     await Promise.all(plan.map((step) => step()));
-    if (expiresIn <= 2) await this.#watch(client, hold);
+    if (expiresIn <= 2) await this.#waitForHoldEnd(client, hold);
     else if (schedule.chance(0.7)) await release();
   }
 
@@ -147,12 +153,12 @@ export class Customers {
    * Polls a hold until it has ended. Then reads an item at every front-end, to check that the caches show the returned
    * units.
    */
-  async #watch(client: number, hold: string): Promise<void> {
+  async #waitForHoldEnd(client: number, hold: string): Promise<void> {
     const shop = this.#shop;
     const { clients } = shop;
     while (!clients.isStopped) {
       const { state = "active" } = (await shop.read(client, { kind: "read-hold", hold })) ?? {};
-      if (state !== "active") return void shop.readEverywhere(client, clients.schedule.pick(itemReads));
+      if (state !== "active") return void shop.readAtAllFrontends(client, clients.schedule.pick(itemReads));
       await clients.http.wait(clients.schedule.random() * 400);
     }
     return undefined;

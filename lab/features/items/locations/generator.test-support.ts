@@ -2,28 +2,28 @@
 import fc from "fast-check";
 import type { locations } from "../../../../src/features/items/locations.ts";
 import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
-import { locationNames, reference } from "../generator.test-support.ts";
+import { itemReference, locationNames } from "../generator.test-support.ts";
 
-const add = fc
+const addLocationCommand = fc
   .tuple(requestId, locationNames)
   .map(([id, name]) => ({ kind: "add-location", id, name, sells: name !== "damaged" }) as const);
 
-const line = fc.record(
-  { item: reference, quantity: fc.integer({ min: 1, max: 12 }) },
+const transferLine = fc.record(
+  { item: itemReference, quantity: fc.integer({ min: 1, max: 12 }) },
   { noNullPrototype: true },
 );
 
-const transfer = fc
+const transferCommand = fc
   .tuple(
     requestId,
     fc.oneof(fc.constant("default"), locationNames),
     locationNames,
-    fc.array(line, { minLength: 1, maxLength: 2 }),
+    fc.array(transferLine, { minLength: 1, maxLength: 2 }),
   )
   .filter(([, from, to]) => from.toLowerCase() !== to.toLowerCase())
   .map(([id, from, to, lines]) => ({ kind: "transfer", id, from, to, lines }) as const);
 
 export const generator: CommandGenerator<typeof locations> = {
-  "add-location": { weight: 4, arbitrary: add },
-  transfer: { weight: 6, arbitrary: transfer },
+  "add-location": { weight: 4, arbitrary: addLocationCommand },
+  transfer: { weight: 6, arbitrary: transferCommand },
 };

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { itemId, orderNumber, position } from "../../../../src/lib/units.ts";
 import type { OrderRow } from "../../../../src/market/tables/rows.ts";
-import { lamp, madeUpRows } from "../../../sim/market/replica-rows.test-support.ts";
-import { accountingProblem, oversoldProblem } from "./invariants.ts";
+import { fakeReplicaRows, lamp } from "../../../sim/market/replica-rows.test-support.ts";
+import { findOversoldItem, findUnaccountedUnits } from "./invariants.ts";
 
-const use = { id: lamp.id, name: "Lamp", units: 3, from: [{ location: "north", quantity: 3 }] };
+const bundleComponent = { id: lamp.id, name: "Lamp", units: 3, from: [{ location: "north", quantity: 3 }] };
 const order: OrderRow = {
   ...{ number: orderNumber(0), position: position(5), side: "buy", shape: "single", totalMinor: 9, at: 0 },
-  lines: [{ id: itemId(2), name: "Set", quantity: 1, priceMinor: 9, from: [], uses: [use] }],
+  lines: [{ id: itemId(2), name: "Set", quantity: 1, priceMinor: 9, from: [], uses: [bundleComponent] }],
 };
 
 /**
@@ -17,18 +17,18 @@ const order: OrderRow = {
  */
 function rowsWithFreeAtNorth(quantity: number) {
   const places = [{ location: "north", isAside: false, quantity, held: 0, supplied: 4 }];
-  return madeUpRows({ items: [{ ...lamp, places }] }, [], [order]);
+  return fakeReplicaRows({ items: [{ ...lamp, places }] }, [], [order]);
 }
 
 test("units booked at the wrong location are detected even if the item's totals are correct", () => {
-  assert.equal(accountingProblem(rowsWithFreeAtNorth(1)), undefined);
+  assert.equal(findUnaccountedUnits(rowsWithFreeAtNorth(1)), undefined);
   assert.match(
-    accountingProblem(rowsWithFreeAtNorth(4)) ?? "",
+    findUnaccountedUnits(rowsWithFreeAtNorth(4)) ?? "",
     /Lamp at default has 3 free .* but 6 were supplied/,
   );
 });
 
 test("an oversold location is detected even if the item's totals are correct", () => {
-  assert.equal(oversoldProblem(rowsWithFreeAtNorth(7)), undefined);
-  assert.match(oversoldProblem(rowsWithFreeAtNorth(8)) ?? "", /Lamp at default is oversold/);
+  assert.equal(findOversoldItem(rowsWithFreeAtNorth(7)), undefined);
+  assert.match(findOversoldItem(rowsWithFreeAtNorth(8)) ?? "", /Lamp at default is oversold/);
 });

@@ -6,25 +6,25 @@ import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
 import { limitRefusals } from "./model-limits.ts";
 import {
   addCounts,
-  freeAt,
-  heldUnits,
+  freeUnitsAt,
+  heldUnitLocations,
   type Purchase,
-  type Stock,
+  type StockState,
   sellingLocations,
   sum,
-  takenBy,
-  unitsOf,
+  unitLocationsInLine,
+  unitsTakenByLines,
 } from "./model-stock.ts";
 
 export type Allocation =
   | { readonly refusals: readonly LinkedAnswer[] }
-  | { readonly lines: readonly Line[]; readonly stock: Stock };
+  | { readonly lines: readonly Line[]; readonly stock: StockState };
 
 /**
  * Returns the stock that one unit of `item` consumes, as pairs of an item's name and a number of units: one unit of its
  * own stock, if it has any, and its bundle components.
  */
-function needsOf({ items }: Stock, item: string): readonly (readonly [string, number])[] {
+function stockNeededPerUnit({ items }: StockState, item: string): readonly (readonly [string, number])[] {
   const { hasStock = true, uses = {} } = items.get(item) ?? {};
   return Object.entries({ ...(hasStock && { [item]: 1 }), ...uses });
 }
@@ -33,21 +33,21 @@ function needsOf({ items }: Stock, item: string): readonly (readonly [string, nu
  * Allocates free units to a purchase, or returns the possible refusals. When a hold is changed, `kept` are the lines
  * that it keeps; the caller must have removed that hold from `stock`.
  */
-export function allocate(stock: Stock, purchase: Purchase, kept: readonly Line[] = []): Allocation {
+export function allocate(stock: StockState, purchase: Purchase, kept: readonly Line[] = []): Allocation {
   const { from = sellingLocations(stock), split = true } = purchase;
   const needs = purchase.lines.flatMap(({ item, quantity }) =>
-    needsOf(stock, item).map(([used, units]) => [used, units * quantity] as const),
+    stockNeededPerUnit(stock, item).map(([used, units]) => [used, units * quantity] as const),
   );
   const demand = [...addCounts(new Map(), needs)];
   const whole = from.find((location) =>
-    demand.every(([item, units]) => freeAt(stock, item, location) >= units),
+    demand.every(([item, units]) => freeUnitsAt(stock, item, location) >= units),
   );
   const choices = split ? [from] : from.map((location) => [location]);
   const shortages = (whole === undefined ? choices : []).flatMap((counted) =>
     demand.flatMap(([name, units]) => {
-      const available = sum(counted.map((location) => freeAt(stock, name, location)));
-      const held = heldUnits(stock, name).filter((location) => counted.includes(location)).length;
-      const own = kept.flatMap((line) => unitsOf(line, name)).length;
+      const available = sum(counted.map((location) => freeUnitsAt(stock, name, location)));
+      const held = heldUnitLocations(stock, name).filter((location) => counted.includes(location)).length;
+      const own = kept.flatMap((line) => unitLocationsInLine(line, name)).length;
       return available < units
         ? [{ reason: "insufficient-stock", name, available: own + available, ...(held > 0 && { held }) }]
         : [];
@@ -58,17 +58,17 @@ export function allocate(stock: Stock, purchase: Purchase, kept: readonly Line[]
   const shelves = new Map(
     demand.map(([item, units]) => {
       const unitsAt = (location: string): string[] =>
-        Array.from({ length: Math.min(units, freeAt(stock, item, location)) }, () => location);
+        Array.from({ length: Math.min(units, freeUnitsAt(stock, item, location)) }, () => location);
       return [item, (whole === undefined ? from : [whole]).flatMap(unitsAt)];
     }),
   );
   const lines = purchase.lines.map(({ item, quantity }): Line => {
-    const takes = needsOf(stock, item).map(([used, units]) => [
+    const takes = stockNeededPerUnit(stock, item).map(([used, units]) => [
       used,
       shelves.get(used)?.splice(0, units * quantity),
     ]);
     const { priceMinor = 0 } = stock.items.get(item) ?? {};
     return { item, quantity, priceMinor, takes: Object.fromEntries(takes) };
   });
-  return { lines, stock: { ...stock, free: addCounts(stock.free, takenBy(lines), -1) } };
+  return { lines, stock: { ...stock, free: addCounts(stock.free, unitsTakenByLines(lines), -1) } };
 }

@@ -4,16 +4,16 @@ import { allocate } from "./model-allocation.ts";
 import {
   addCounts,
   type Decision,
-  type Hold,
-  type Stock,
-  slice,
+  type ModelHold,
+  recordSale,
+  type StockState,
+  sliceLine,
   sum,
-  takenBy,
-  trade,
-  unitsOf,
+  unitLocationsInLine,
+  unitsTakenByLines,
 } from "./model-stock.ts";
 
-const shownHold = (id: string, { version, lines }: Hold, state = "active"): LinkedAnswer => {
+const expectedHoldAnswer = (id: string, { version, lines }: ModelHold, state = "active"): LinkedAnswer => {
   return { hold: id, state, version, lines };
 };
 
@@ -21,39 +21,46 @@ const shownHold = (id: string, { version, lines }: Hold, state = "active"): Link
  * Stores a hold in the model. It takes the lines from the market's answer, `told`, because the market may group and
  * order equal units in several valid ways.
  */
-export function keepHold(stock: Stock, id: string, hold: Hold, told: LinkedAnswer): Decision {
+export function storeHold(stock: StockState, id: string, hold: ModelHold, told: LinkedAnswer): Decision {
   const holds = new Map(stock.holds).set(id, { ...hold, lines: told.lines ?? hold.lines });
-  return { answers: [shownHold(id, hold)], stock: { ...stock, holds } };
+  return { answers: [expectedHoldAnswer(id, hold)], stock: { ...stock, holds } };
 }
 
 /** Removes a hold from the model's state, and returns the units of the lines `freed` to the free stock. */
-function withoutHold(stock: Stock, id: string, freed: readonly Line[]): Stock {
+function withoutHold(stock: StockState, id: string, freed: readonly Line[]): StockState {
   const holds = new Map(stock.holds);
   holds.delete(id);
-  return { ...stock, holds, free: addCounts(stock.free, takenBy(freed)) };
+  return { ...stock, holds, free: addCounts(stock.free, unitsTakenByLines(freed)) };
 }
 
-export function endHold(stock: Stock, id: string, how: "confirmed" | "released" | "expired"): Stock {
+export function endHold(
+  stock: StockState,
+  id: string,
+  how: "confirmed" | "released" | "expired",
+): StockState {
   const { customer = "", lines = [] } = stock.holds.get(id) ?? {};
   const ended = {
     ...withoutHold(stock, id, how === "confirmed" ? [] : lines),
     ended: new Map(stock.ended).set(id, how),
   };
-  return how === "confirmed" ? trade(ended, customer, lines, 1) : ended;
+  return how === "confirmed" ? recordSale(ended, customer, lines, 1) : ended;
 }
 
 export function matchingHolds(
-  stock: Stock,
+  stock: StockState,
   { customer, item, holds }: Omit<RequestOf<"read-holds">, "kind">,
 ): readonly string[] {
   return [...stock.holds]
     .filter(([id, hold]) => (holds?.includes(id) ?? true) && (customer ?? hold.customer) === hold.customer)
-    .filter(([, { lines }]) => item === undefined || lines.some((line) => unitsOf(line, item).length > 0))
+    .filter(
+      ([, { lines }]) =>
+        item === undefined || lines.some((line) => unitLocationsInLine(line, item).length > 0),
+    )
     .map(([id]) => id);
 }
 
 export function decideOnHold(
-  stock: Stock,
+  stock: StockState,
   request: RequestOf<"change-hold" | "confirm" | "release" | "read-hold">,
   told: LinkedAnswer,
 ): Decision {
@@ -66,7 +73,7 @@ export function decideOnHold(
   const changed = { answers: [{ reason: "hold-changed", version: hold.version }] };
   switch (request.kind) {
     case "read-hold":
-      return { answers: [shownHold(id, hold)] };
+      return { answers: [expectedHoldAnswer(id, hold)] };
     case "release":
       return { answers: [{ hold: id, state: "released" }], stock: endHold(stock, id, "released") };
     case "confirm": {
@@ -87,13 +94,13 @@ export function decideOnHold(
  * units were free.
  */
 function changeLines(
-  stock: Stock,
+  stock: StockState,
   request: RequestOf<"change-hold">,
-  hold: Hold,
+  hold: ModelHold,
   told: LinkedAnswer,
 ): Decision {
   const dropped = hold.lines.flatMap((line) =>
-    Array.from({ length: line.quantity }, (_, i) => slice(line, i, i + 1)),
+    Array.from({ length: line.quantity }, (_, i) => sliceLine(line, i, i + 1)),
   );
   const kept: Line[] = [];
   const wanted = request.lines.flatMap(({ item, quantity }) => {
@@ -101,11 +108,11 @@ function changeLines(
     for (const unit of staying) kept.push(...dropped.splice(dropped.indexOf(unit), 1));
     return staying.length === quantity ? [] : [{ item, quantity: quantity - staying.length }];
   });
-  if (wanted.length + dropped.length === 0) return { answers: [shownHold(request.hold, hold)] };
+  if (wanted.length + dropped.length === 0) return { answers: [expectedHoldAnswer(request.hold, hold)] };
   const [place] = hold.split === false ? kept.flatMap(({ takes }) => Object.values(takes).flat()) : [];
   const purchase = { ...hold, lines: wanted, ...(place !== undefined && { from: [place] }) };
   const added = allocate(withoutHold(stock, request.hold, dropped), purchase, kept);
   if ("refusals" in added) return { answers: added.refusals };
   const lines = [...kept, ...added.lines];
-  return keepHold(added.stock, request.hold, { ...hold, lines, version: hold.version + 1 }, told);
+  return storeHold(added.stock, request.hold, { ...hold, lines, version: hold.version + 1 }, told);
 }

@@ -3,14 +3,14 @@
  * of bundles, variants and locations.
  */
 import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
-import { type Purchase, pairKey, type Stock, sum } from "./model-stock.ts";
+import { type Purchase, pairKey, type StockState, sum } from "./model-stock.ts";
 
 /**
  * Returns a refusal for each product limit that the purchase would exceed. When a hold is changed, `kept` are the lines
  * that it keeps; the caller must have removed that hold from `stock`.
  */
 export function limitRefusals(
-  stock: Stock,
+  stock: StockState,
   purchase: Purchase,
   kept: readonly Line[],
 ): readonly LinkedAnswer[] {

@@ -6,13 +6,13 @@ import type {
   Line,
   LinkedAnswer,
   LinkedInitialState,
+  ObservedLinkedItem,
   RequestOf,
-  ShownItem,
 } from "../../../check/linked-history.ts";
 
 export type Purchase = Omit<RequestOf<"order">, "kind">;
 
-export interface Hold extends Omit<Purchase, "lines"> {
+export interface ModelHold extends Omit<Purchase, "lines"> {
   readonly lines: readonly Line[];
   readonly version: number;
   /** The hold cannot expire before this time. */
@@ -20,7 +20,7 @@ export interface Hold extends Omit<Purchase, "lines"> {
 }
 
 /** The model's state. It is immutable, so successive states share their unchanged parts. */
-export interface Stock {
+export interface StockState {
   readonly locations: LinkedInitialState["locations"];
   readonly items: ReadonlyMap<
     string,
@@ -33,7 +33,7 @@ export interface Stock {
   readonly sold: Counts;
   /** The bought units, by product and customer. */
   readonly bought: Counts;
-  readonly holds: ReadonlyMap<string, Hold>;
+  readonly holds: ReadonlyMap<string, ModelHold>;
   /** The final state of each hold that is no longer active. */
   readonly ended: ReadonlyMap<string, string>;
 }
@@ -44,17 +44,17 @@ export interface Stock {
  */
 export interface Decision {
   readonly answers: readonly LinkedAnswer[];
-  readonly stock?: Stock;
+  readonly stock?: StockState;
 }
 
 export type Counts = ReadonlyMap<string, number>;
-type Amount = readonly [key: string, units: number];
+type KeyedUnits = readonly [key: string, units: number];
 
 export const pairKey = (first: string, second: string): string => `${first}\n${second}`;
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
 /** Adds the amounts to the counts, and omits counts that become zero. */
-export function addCounts(counts: Counts, amounts: readonly Amount[], sign = 1): Counts {
+export function addCounts(counts: Counts, amounts: readonly KeyedUnits[], sign = 1): Counts {
   const result = new Map(counts);
   for (const [key, units] of amounts) {
     const total = (result.get(key) ?? 0) + sign * units;
@@ -64,9 +64,9 @@ export function addCounts(counts: Counts, amounts: readonly Amount[], sign = 1):
   return result;
 }
 
-export function initialStock({ locations, items, limits }: LinkedInitialState): Stock {
+export function initialStock({ locations, items, limits }: LinkedInitialState): StockState {
   const free = items.flatMap(({ item, free: at = {} }) =>
-    Object.entries(at).map(([location, units]): Amount => [pairKey(item, location), units]),
+    Object.entries(at).map(([location, units]): KeyedUnits => [pairKey(item, location), units]),
   );
   return {
     locations,
@@ -79,23 +79,23 @@ export function initialStock({ locations, items, limits }: LinkedInitialState): 
   };
 }
 
-export const freeAt = ({ free }: Stock, item: string, location: string): number =>
+export const freeUnitsAt = ({ free }: StockState, item: string, location: string): number =>
   free.get(pairKey(item, location)) ?? 0;
 
-export const sellingLocations = ({ locations }: Stock): readonly string[] =>
+export const sellingLocations = ({ locations }: StockState): readonly string[] =>
   locations.filter(({ sells }) => sells).map(({ location }) => location);
 
-export const freeToSell = (stock: Stock, item: string): number =>
-  sum(sellingLocations(stock).map((location) => freeAt(stock, item, location)));
+export const sellableUnits = (stock: StockState, item: string): number =>
+  sum(sellingLocations(stock).map((location) => freeUnitsAt(stock, item, location)));
 
 /**
  * Lists the units that the lines took from stock, keyed by item and location. If `target` is given, all units are keyed
  * to that location instead.
  */
-export const takenBy = (lines: readonly Line[], target?: string): readonly Amount[] =>
+export const unitsTakenByLines = (lines: readonly Line[], target?: string): readonly KeyedUnits[] =>
   lines.flatMap(({ takes }) =>
     Object.entries(takes).flatMap(([item, units]) =>
-      units.map((at): Amount => [pairKey(item, target ?? at), 1]),
+      units.map((at): KeyedUnits => [pairKey(item, target ?? at), 1]),
     ),
   );
 
@@ -103,18 +103,19 @@ export const takenBy = (lines: readonly Line[], target?: string): readonly Amoun
  * Returns one location for each unit of `item` that the order line contains. For an item without stock of its own, the
  * location is `default`.
  */
-export function unitsOf(line: Line, item: string): readonly string[] {
+export function unitLocationsInLine(line: Line, item: string): readonly string[] {
   if (Object.hasOwn(line.takes, item)) return line.takes[item] ?? [];
   return line.item === item ? Array.from({ length: line.quantity }, () => "default") : [];
 }
 
-const heldLines = ({ holds }: Stock): readonly Line[] => [...holds.values()].flatMap(({ lines }) => lines);
+const heldLines = ({ holds }: StockState): readonly Line[] =>
+  [...holds.values()].flatMap(({ lines }) => lines);
 
-export const heldUnits = (stock: Stock, item: string): readonly string[] =>
-  heldLines(stock).flatMap((line) => unitsOf(line, item));
+export const heldUnitLocations = (stock: StockState, item: string): readonly string[] =>
+  heldLines(stock).flatMap((line) => unitLocationsInLine(line, item));
 
 /** Returns the part of an order line that consists of its units from index `start` up to, but not including, `end`. */
-export function slice(line: Line, start: number, end: number): Line {
+export function sliceLine(line: Line, start: number, end: number): Line {
   const takes = Object.entries(line.takes).map(([item, units]) => {
     const each = units.length / line.quantity;
     return [item, units.slice(start * each, end * each)];
@@ -126,32 +127,37 @@ export function slice(line: Line, start: number, end: number): Line {
  * Adds the lines to the units sold, and to the customer's purchases. With `sign` -1 it subtracts them, for a return or
  * cancellation.
  */
-export function trade(stock: Stock, customer: string, lines: readonly Line[], sign: number): Stock {
+export function recordSale(
+  stock: StockState,
+  customer: string,
+  lines: readonly Line[],
+  sign: number,
+): StockState {
   const sold = lines.flatMap((line) =>
     [...new Set([line.item, ...Object.keys(line.takes)])].map(
-      (item): Amount => [item, unitsOf(line, item).length],
+      (item): KeyedUnits => [item, unitLocationsInLine(line, item).length],
     ),
   );
-  const bought = lines.flatMap(({ item, quantity }): Amount[] => {
+  const bought = lines.flatMap(({ item, quantity }): KeyedUnits[] => {
     const { product = "" } = stock.items.get(item) ?? {};
     return stock.limits.has(product) ? [[pairKey(product, customer), quantity]] : [];
   });
   return { ...stock, sold: addCounts(stock.sold, sold, sign), bought: addCounts(stock.bought, bought, sign) };
 }
 
-export function expectedItemView(stock: Stock, item: string): readonly ShownItem[] {
+export function expectedItemView(stock: StockState, item: string): readonly ObservedLinkedItem[] {
   const found = stock.items.get(item);
   if (found === undefined) return [];
   const { hasStock, ...facts } = found;
   const allowed = Object.entries(facts.uses).map(([used, units]) =>
-    Math.floor(freeToSell(stock, used) / units),
+    Math.floor(sellableUnits(stock, used) / units),
   );
-  const byLocation = (amounts: readonly Amount[]) => Object.fromEntries(addCounts(new Map(), amounts));
+  const byLocation = (amounts: readonly KeyedUnits[]) => Object.fromEntries(addCounts(new Map(), amounts));
   const state = {
-    quantity: Math.min(...allowed, hasStock ? freeToSell(stock, item) : Number.POSITIVE_INFINITY),
+    quantity: Math.min(...allowed, hasStock ? sellableUnits(stock, item) : Number.POSITIVE_INFINITY),
     unitsSold: stock.sold.get(item) ?? 0,
-    free: byLocation(stock.locations.map(({ location }) => [location, freeAt(stock, item, location)])),
-    held: byLocation(heldUnits(stock, item).map((location) => [location, 1])),
+    free: byLocation(stock.locations.map(({ location }) => [location, freeUnitsAt(stock, item, location)])),
+    held: byLocation(heldUnitLocations(stock, item).map((location) => [location, 1])),
   };
   return [{ ...facts, ...state }];
 }

@@ -10,27 +10,27 @@ import { isDeepStrictEqual } from "node:util";
 import type { FeatureModel } from "../../../check/feature-model.ts";
 import type { LinkedAnswer, LinkedRequest, RequestOf } from "../../../check/linked-history.ts";
 import type { SequentialObject } from "../../../check/sequential-object.ts";
-import { secondNs } from "../../holds/model.ts";
+import { shortestSecondNs } from "../../holds/model.ts";
 import { allocate } from "./model-allocation.ts";
-import { decideOnHold, endHold, keepHold, matchingHolds } from "./model-baskets.ts";
+import { decideOnHold, endHold, matchingHolds, storeHold } from "./model-baskets.ts";
 import {
   addCounts,
   type Decision,
   expectedItemView,
-  freeAt,
-  freeToSell,
-  heldUnits,
+  freeUnitsAt,
+  heldUnitLocations,
   initialStock,
   pairKey,
-  type Stock,
+  recordSale,
+  type StockState,
+  sellableUnits,
   sellingLocations,
-  slice,
+  sliceLine,
   sum,
-  takenBy,
-  trade,
+  unitsTakenByLines,
 } from "./model-stock.ts";
 
-interface Context {
+interface DecisionContext {
   /** When the request was first sent. */
   readonly start: number;
   readonly told: LinkedAnswer;
@@ -40,7 +40,7 @@ interface Context {
 export const model: FeatureModel = ({ header: { linked, rules } }) => {
   if (linked === undefined) return {};
   const { maxQuantity = Number.POSITIVE_INFINITY } = rules ?? {};
-  const object: SequentialObject<Stock> = {
+  const object: SequentialObject<StockState> = {
     name: "linked items",
     initial: initialStock(linked),
     has: (operation) => operation.linked !== undefined,
@@ -74,16 +74,23 @@ export const model: FeatureModel = ({ header: { linked, rules } }) => {
  */
 function normalizeAnswer({ lines = [], ...answer }: LinkedAnswer): object {
   const units = lines.flatMap((line) =>
-    [["", line.quantity] as const, ...takenBy([line])].map(
+    [["", line.quantity] as const, ...unitsTakenByLines([line])].map(
       ([taken, count]) => [pairKey(`${line.item} at ${line.priceMinor}`, taken), count] as const,
     ),
   );
   return { ...answer, lines: addCounts(new Map(), units) };
 }
 
-const successDecision = (stock: Stock, answer: LinkedAnswer = {}): Decision => ({ answers: [answer], stock });
+const successDecision = (stock: StockState, answer: LinkedAnswer = {}): Decision => ({
+  answers: [answer],
+  stock,
+});
 
-function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity }: Context): Decision {
+function decide(
+  stock: StockState,
+  request: LinkedRequest,
+  { start, told, maxQuantity }: DecisionContext,
+): Decision {
   switch (request.kind) {
     case "order":
     case "hold": {
@@ -91,9 +98,9 @@ function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity
       if ("refusals" in taken) return { answers: taken.refusals };
       const { lines } = taken;
       if (request.kind === "order")
-        return successDecision(trade(taken.stock, request.customer, lines, 1), { lines });
-      const until = start + request.expiresIn * secondNs;
-      return keepHold(taken.stock, told.hold ?? "", { ...request, lines, version: 1, until }, told);
+        return successDecision(recordSale(taken.stock, request.customer, lines, 1), { lines });
+      const until = start + request.expiresIn * shortestSecondNs;
+      return storeHold(taken.stock, told.hold ?? "", { ...request, lines, version: 1, until }, told);
     }
     case "change-hold":
     case "confirm":
@@ -108,18 +115,18 @@ function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity
     case "read-holds":
       return successDecision(stock, { holds: matchingHolds(stock, request).length });
     case "cancel": {
-      const free = addCounts(stock.free, takenBy(request.lines));
-      return successDecision({ ...trade(stock, request.customer, request.lines, -1), free });
+      const free = addCounts(stock.free, unitsTakenByLines(request.lines));
+      return successDecision({ ...recordSale(stock, request.customer, request.lines, -1), free });
     }
     case "return": {
       const { customer, line, quantity, restock, location } = request;
-      const last = [slice(line, line.quantity - quantity, line.quantity)];
-      const free = addCounts(stock.free, restock ? takenBy(last, location) : []);
-      return successDecision({ ...trade(stock, customer, last, -1), free });
+      const last = [sliceLine(line, line.quantity - quantity, line.quantity)];
+      const free = addCounts(stock.free, restock ? unitsTakenByLines(last, location) : []);
+      return successDecision({ ...recordSale(stock, customer, last, -1), free });
     }
     case "restock": {
       const { item, location, delta } = request;
-      const { answers, stock: after } = adjust(stock, [[item, 1]], [[location, delta]], maxQuantity);
+      const { answers, stock: after } = adjustStock(stock, [[item, 1]], [[location, delta]], maxQuantity);
       return after === undefined
         ? { answers }
         : successDecision(after, { items: expectedItemView(after, item) });
@@ -127,10 +134,10 @@ function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity
     case "transfer": {
       const lines = request.lines.map(({ item, quantity }) => [item, quantity] as const);
       const ends = [[request.from, -1] as const, [request.to, 1] as const];
-      return adjust(stock, [...addCounts(new Map(), lines)], ends, maxQuantity);
+      return adjustStock(stock, [...addCounts(new Map(), lines)], ends, maxQuantity);
     }
     case "edit":
-      return edit(stock, request);
+      return editItem(stock, request);
     case "limit":
       return successDecision({ ...stock, limits: new Map(stock.limits).set(request.product, request) });
     case "add-location":
@@ -144,20 +151,32 @@ function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity
   }
 }
 
-type Factors = readonly (readonly [name: string, factor: number])[];
+type FactorsByName = readonly (readonly [name: string, factor: number])[];
 
 /**
  * Changes the stock of each of `items` at each of `locations` by the product of their two factors. For a transfer,
  * these are the quantity, and -1 or +1. Either all changes apply or none.
  */
-function adjust(stock: Stock, items: Factors, locations: Factors, maxQuantity: number): Decision {
+function adjustStock(
+  stock: StockState,
+  items: FactorsByName,
+  locations: FactorsByName,
+  maxQuantity: number,
+): Decision {
   const selling = sum(locations.map(([at, factor]) => (sellingLocations(stock).includes(at) ? factor : 0)));
   const refusals = items.flatMap(([name, units]): LinkedAnswer[] => {
     if (stock.items.get(name)?.hasStock === false) return [{ reason: "no-own-stock", name }];
-    const room = Math.max(0, maxQuantity - freeToSell(stock, name) - heldUnits(stock, name).length);
-    const lacking = locations.filter(([at, factor]) => freeAt(stock, name, at) + units * factor < 0);
+    const room = Math.max(
+      0,
+      maxQuantity - sellableUnits(stock, name) - heldUnitLocations(stock, name).length,
+    );
+    const lacking = locations.filter(([at, factor]) => freeUnitsAt(stock, name, at) + units * factor < 0);
     return [
-      ...lacking.map(([at]) => ({ reason: "insufficient-stock", name, available: freeAt(stock, name, at) })),
+      ...lacking.map(([at]) => ({
+        reason: "insufficient-stock",
+        name,
+        available: freeUnitsAt(stock, name, at),
+      })),
       ...(units * selling > room ? [{ reason: "max-quantity-exceeded", name, available: room }] : []),
     ];
   });
@@ -169,13 +188,13 @@ function adjust(stock: Stock, items: Factors, locations: Factors, maxQuantity: n
 }
 
 /** Applies an edit of an item to the model. A bundle whose components are all removed gets a stock of its own. */
-function edit(stock: Stock, { kind: _, ...change }: RequestOf<"edit">): Decision {
+function editItem(stock: StockState, { kind: _, ...change }: RequestOf<"edit">): Decision {
   const before = stock.items.get(change.item);
   if (before === undefined) return { answers: [{ reason: "item-not-found" }] };
   const usesMore = Object.entries(change.uses ?? {}).some(
     ([pool, units]) => units > (before.uses[pool] ?? 0),
   );
-  if (usesMore && heldUnits(stock, change.item).length > 0)
+  if (usesMore && heldUnitLocations(stock, change.item).length > 0)
     return { answers: [{ reason: "item-protected", name: change.item }] };
   const { product, hasStock, ...facts } = { ...before, ...change };
   const item = {

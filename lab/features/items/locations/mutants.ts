@@ -8,9 +8,8 @@ export const mutants: MutantTable = {
   "demand-not-summed": {
     rule: "the demand on a used item is summed over all lines before it is checked",
     file: "features/orders/place-order.ts",
-    from: "allocate(market, priced, sourcing, basket)",
-    to: `((alone) => alone.find((one) => "reason" in one) ?? alone.flat())(
-    priced.map((line) => allocate(market, [line], sourcing, basket)))`,
+    from: "allocateUnits(market, priced, sourcing, basket)",
+    to: '((alone) => alone.find((one) => "reason" in one) ?? alone.flat())(\n    priced.map((line) => allocateUnits(market, [line], sourcing, basket)))',
     without: assertions.stock,
   },
   "total-checked-first-location-taken": {
@@ -23,9 +22,8 @@ export const mutants: MutantTable = {
   "hold-reserves-no-used-units": {
     rule: "a hold takes real stock when it is made",
     file: "features/holds/rules.ts",
-    from: 'const selected = selectLines(market, "buy", request);',
-    to: `const checked = selectLines(market, "buy", request);
-  const selected = "reason" in checked ? checked : checked.map(({ uses, ...line }) => line);`,
+    from: 'const selected = checkAndAllocateLines(market, "buy", request);',
+    to: 'const checked = checkAndAllocateLines(market, "buy", request);\n  const selected = "reason" in checked ? checked : checked.map(({ uses, ...line }) => line);',
   },
   "returned-to-the-default-location": {
     rule: "a return gives back what its line took, to where it was",

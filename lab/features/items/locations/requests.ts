@@ -8,31 +8,35 @@ import type {
   Line,
   LinkedAnswer,
   LinkedRequest,
+  ObservedLinkedItem,
   RequestOf,
-  ShownItem,
 } from "../../../check/linked-history.ts";
 import type { Clients } from "../../../sim/market/clients.ts";
-import { get } from "../../../sim/market/reads.ts";
-import { positionOf, writeUntilAnswered } from "../../../sim/market/retried-write.ts";
+import { sendGet } from "../../../sim/market/reads.ts";
+import { replyPosition, writeUntilAnswered } from "../../../sim/market/retried-write.ts";
 import { jsonRequest, type Write } from "../../../sim/market/writes.ts";
 import type { Request } from "../../../sim/modules/http.ts";
 import { sum } from "./model-stock.ts";
 
-export type Read = RequestOf<"read" | "read-product" | "read-hold" | "read-holds">;
-export type LinkedWrite = Exclude<LinkedRequest, Read>;
+export type LinkedRead = RequestOf<"read" | "read-product" | "read-hold" | "read-holds">;
+export type LinkedWrite = Exclude<LinkedRequest, LinkedRead>;
 
 /**
  * Identifies the existing order or hold that a request refers to. For a return, `line` is the index of the returned
  * line.
  */
-export interface Subject {
+export interface RequestTarget {
   readonly number?: number | undefined;
   readonly lines?: readonly Line[];
   readonly line?: number;
 }
 
-type Sources = readonly { readonly location: string; readonly quantity: number }[];
-type Uses = readonly { readonly name: string; readonly units: number; readonly from?: Sources }[];
+type SourceLocations = readonly { readonly location: string; readonly quantity: number }[];
+type BundleComponents = readonly {
+  readonly name: string;
+  readonly units: number;
+  readonly from?: SourceLocations;
+}[];
 
 /** The union of the fields that this file reads from replies about orders, holds and items. */
 interface ReplyData {
@@ -50,15 +54,15 @@ interface ReplyData {
   readonly lines: readonly ReplyData[];
   readonly ownQuantity?: number;
   readonly product?: string;
-  readonly from?: Sources;
-  readonly uses?: Uses;
+  readonly from?: SourceLocations;
+  readonly uses?: BundleComponents;
   readonly locations?: readonly Pick<ReplyData, "name" | "quantity" | "held">[];
 }
 
 const namedLines = (lines: RequestOf<"order">["lines"]): readonly object[] =>
   lines.map(({ item: name, quantity }) => ({ name, quantity }));
 
-function requestOf(clients: Clients, change: LinkedWrite, { number, line }: Subject): Request {
+function buildWriteRequest(clients: Clients, change: LinkedWrite, { number, line }: RequestTarget): Request {
   const { kind, ...fields } = change;
   switch (change.kind) {
     case "order":
@@ -91,11 +95,11 @@ function requestOf(clients: Clients, change: LinkedWrite, { number, line }: Subj
       });
     }
     case "restock":
-      return jsonRequest("PATCH", clients.pathOf(change.item), { ...fields, item: undefined });
+      return jsonRequest("PATCH", clients.itemPath(change.item), { ...fields, item: undefined });
     case "edit": {
       const uses = change.uses && Object.entries(change.uses).map(([name, units]) => ({ name, units }));
       const body = { ...fields, item: undefined, uses: uses?.length === 0 ? null : uses };
-      return jsonRequest("PATCH", clients.pathOf(change.item), body);
+      return jsonRequest("PATCH", clients.itemPath(change.item), body);
     }
     case "limit":
       return jsonRequest("PATCH", `/product-groups/${change.product}`, { ...fields, product: undefined });
@@ -104,12 +108,12 @@ function requestOf(clients: Clients, change: LinkedWrite, { number, line }: Subj
   }
 }
 
-function urlOf(clients: Clients, read: Read): string {
+function buildReadUrl(clients: Clients, read: LinkedRead): string {
   switch (read.kind) {
     case "read":
-      return clients.pathOf(read.item);
+      return clients.itemPath(read.item);
     case "read-product":
-      return `${clients.pathOf("").slice(0, -1)}?product=${read.product}`;
+      return `${clients.itemPath("").slice(0, -1)}?product=${read.product}`;
     case "read-hold":
       return `/holds/${read.hold}`;
     case "read-holds":
@@ -117,7 +121,7 @@ function urlOf(clients: Clients, read: Read): string {
   }
 }
 
-function linesOf({ lines, totalMinor }: ReplyData): readonly Line[] {
+function parseLines({ lines, totalMinor }: ReplyData): readonly Line[] {
   const total = sum(lines.map(({ quantity, priceMinor }) => quantity * priceMinor));
   assert(total === totalMinor, () => `lines that cost ${total} have a total of ${totalMinor}`);
   return lines.map(({ name: item, quantity, priceMinor, from, uses = [] }) => {
@@ -132,7 +136,7 @@ function linesOf({ lines, totalMinor }: ReplyData): readonly Line[] {
   });
 }
 
-function itemOf(data: ReplyData): ShownItem {
+function parseLinkedItem(data: ReplyData): ObservedLinkedItem {
   const { name: item, priceMinor, product, uses, quantity, held, unitsSold } = data;
   const own = uses === undefined ? quantity : (data.ownQuantity ?? 0);
   const { locations = [{ name: "default", quantity: own, held }] } = data;
@@ -147,18 +151,18 @@ function itemOf(data: ReplyData): ShownItem {
   };
 }
 
-function answerOf({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
+function parseAnswer({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
   const data = body as ReplyData;
   switch (kind) {
     case "order":
     case "confirm":
-      return { lines: linesOf(data) };
+      return { lines: parseLines(data) };
     case "hold":
     case "change-hold":
     case "release":
     case "read-hold": {
       const { id: hold, status: state, version } = data;
-      return { hold, state, ...(state === "active" && { version, lines: linesOf(data) }) };
+      return { hold, state, ...(state === "active" && { version, lines: parseLines(data) }) };
     }
     case "release-many":
       return { holds: data.released };
@@ -168,13 +172,13 @@ function answerOf({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
     case "edit":
     case "read":
     case "read-product":
-      return { items: ([body].flat() as readonly ReplyData[]).map(itemOf) };
+      return { items: ([body].flat() as readonly ReplyData[]).map(parseLinkedItem) };
     default:
       return {};
   }
 }
 
-function refusalOf(error: unknown): LinkedAnswer {
+function parseRefusal(error: unknown): LinkedAnswer {
   const { product, ...others } = error as ReplyData;
   const facts = Object.entries({ ...others, ...(product !== undefined && { name: product }) });
   return Object.fromEntries(
@@ -189,7 +193,7 @@ const withoutPrices = (lines: RequestOf<"order">["lines"] = []): RequestOf<"orde
  * Returns the fields that the history records for a write. Orders, confirmations and cancellations are recorded like
  * those of ordinary items, so that the checkers verify their order numbers.
  */
-function requestFields(change: LinkedWrite, { number = -1, lines }: Subject): Write["asked"] {
+function historyFields(change: LinkedWrite, { number = -1, lines }: RequestTarget): Write["asked"] {
   if (change.kind === "order") return { op: "order", side: "buy", lines: change.lines };
   if (change.kind === "confirm")
     return { op: "confirm-hold", hold: change.hold, lines: withoutPrices(lines) };
@@ -205,21 +209,21 @@ export async function writeLinked(
   clients: Clients,
   client: number,
   request: LinkedWrite,
-  subject: Subject = {},
+  subject: RequestTarget = {},
 ): Promise<Operation> {
   const write: Write = {
-    asked: { ...requestFields(request, subject), linked: { request } },
-    request: requestOf(clients, request, subject),
+    asked: { ...historyFields(request, subject), linked: { request } },
+    request: buildWriteRequest(clients, request, subject),
     others: [jsonRequest("POST", "/orders", { name: "Hall", quantity: 1 })],
     told(data) {
-      const answer = answerOf(request, data);
+      const answer = parseAnswer(request, data);
       const isOrder = request.kind === "order" || request.kind === "confirm";
       const order = isOrder && { number: (data as ReplyData).number, lines: withoutPrices(answer.lines) };
       return { ...order, linked: { request, answer } };
     },
-    refused: (error) => ({ linked: { request, answer: refusalOf(error) } }),
+    refused: (error) => ({ linked: { request, answer: parseRefusal(error) } }),
   };
-  const options = { client, write, key: clients.newKey(), isRequired: true };
+  const options = { client, write, key: clients.newIdempotencyKey(), isRequired: true };
   for (;;) {
     const answer = await writeUntilAnswered(clients, options, clients.schedule.pick(clients.ports));
     if (answer !== undefined) return answer;
@@ -231,16 +235,16 @@ export async function readLinked(
   clients: Clients,
   client: number,
   port: number,
-  request: Read,
+  request: LinkedRead,
 ): Promise<(LinkedAnswer & { readonly position: number; readonly isHit: boolean }) | undefined> {
   const { http } = clients;
   const start = http.nowNs;
-  const reply = await get(clients, port, urlOf(clients, request));
+  const reply = await sendGet(clients, port, buildReadUrl(clients, request));
   if (reply === undefined) return undefined;
   const { status, body, headers } = reply;
   assert(status === 200, () => `${JSON.stringify(request)}: ${status} ${body}`);
-  const answer = answerOf(request, JSON.parse(body).data);
-  const position = positionOf(reply);
+  const answer = parseAnswer(request, JSON.parse(body).data);
+  const position = replyPosition(reply);
   clients.record({
     client,
     op: "read-linked",

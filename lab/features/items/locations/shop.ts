@@ -5,11 +5,17 @@
 import type { Operation } from "../../../check/history.ts";
 import type { LinkedAnswer, LinkedInitialState, RequestOf } from "../../../check/linked-history.ts";
 import type { Clients } from "../../../sim/market/clients.ts";
-import type { Scene } from "../../../sim/market/simulated-feature.ts";
-import { type LinkedWrite, type Read, readLinked, type Subject, writeLinked } from "./requests.ts";
-import { type LinkedSituation, situationsOf } from "./situations.ts";
+import type { SimulationContext } from "../../../sim/market/simulated-feature.ts";
+import {
+  type LinkedRead,
+  type LinkedWrite,
+  type RequestTarget,
+  readLinked,
+  writeLinked,
+} from "./requests.ts";
+import { type LinkedSituation, situationsReachedBy } from "./situations.ts";
 
-export const initialState: LinkedInitialState = {
+export const initialLinkedState: LinkedInitialState = {
   locations: [
     { location: "default", sells: true },
     { location: "damaged", sells: false },
@@ -28,15 +34,15 @@ export const initialState: LinkedInitialState = {
   limits: { Air: { maxPerOrder: 3, maxPerCustomer: 3 } },
 };
 
-export const itemNames = initialState.items.map(({ item }) => item);
+export const itemNames = initialLinkedState.items.map(({ item }) => item);
 
-export const itemReads: readonly Read[] = [
-  ...itemNames.map((item): Read => ({ kind: "read", item })),
-  ...["Concert", "Air"].map((product): Read => ({ kind: "read-product", product })),
+export const itemReads: readonly LinkedRead[] = [
+  ...itemNames.map((item): LinkedRead => ({ kind: "read", item })),
+  ...["Concert", "Air"].map((product): LinkedRead => ({ kind: "read-product", product })),
 ];
 
 /** Reads of bundles, whose available quantity depends on the stock of other items. */
-const derivedReads: readonly Read[] = [
+const bundleReads: readonly LinkedRead[] = [
   { kind: "read", item: "Seat" },
   { kind: "read", item: "Table" },
   { kind: "read-product", product: "Concert" },
@@ -46,35 +52,35 @@ const derivedReads: readonly Read[] = [
  * The limit on the units that clients move to the location "damaged". It equals the lowest `maxQuantity` of any
  * simulated market, because a transfer of more units would be rejected as malformed before it reached the log.
  */
-const damagedMax = 40;
+const damagedUnitsMax = 40;
 /**
  * The ids of the clients of linked items start here, so that they do not collide with the ids of other simulated
  * clients.
  */
-const firstClient = 4_000_000;
+const firstLinkedClientId = 4_000_000;
 
-export class Shop {
+export class LinkedItemsShop {
   readonly clients: Clients;
   /** The locations whose stock is for sale, as far as the clients know. */
-  readonly selling = ["default", "north"];
+  readonly sellingLocations = ["default", "north"];
   /** The ids of all holds that the clients have placed. */
-  readonly holds: string[] = [];
-  readonly #reached: Scene<LinkedSituation>["reached"];
-  #damaged = 0;
-  #lastClient = firstClient;
+  readonly holdIds: string[] = [];
+  readonly #reportSituation: SimulationContext<LinkedSituation>["reached"];
+  #damagedUnits = 0;
+  #lastClientId = firstLinkedClientId;
 
-  constructor({ clients, reached }: Scene<LinkedSituation>) {
+  constructor({ clients, reached }: SimulationContext<LinkedSituation>) {
     this.clients = clients;
-    this.#reached = reached;
+    this.#reportSituation = reached;
   }
 
   /**
    * Runs one client, which calls `act` repeatedly, with a random pause between calls. Waiting for each call bounds the
    * number of concurrent writes that the linearizability checker must order.
    */
-  async run(pauseMs: number, act: (client: number) => Promise<unknown>): Promise<void> {
+  async runClient(pauseMs: number, act: (client: number) => Promise<unknown>): Promise<void> {
     const { http, schedule } = this.clients;
-    const client = ++this.#lastClient;
+    const client = ++this.#lastClientId;
     for (;;) {
       await http.wait(schedule.random() * 2 * pauseMs);
       if (this.clients.isStopped) return;
@@ -86,30 +92,32 @@ export class Shop {
    * Sends a write, and reads an item at every front-end before and after it, so that a missed cache invalidation is
    * noticed. Resolves to `undefined` if the clients have stopped.
    */
-  async write(client: number, change: LinkedWrite, subject?: Subject): Promise<Operation | undefined> {
+  async write(client: number, change: LinkedWrite, subject?: RequestTarget): Promise<Operation | undefined> {
     const { clients } = this;
     if (clients.isStopped) return undefined;
-    const read = clients.schedule.pick([...itemReads, ...derivedReads, ...derivedReads]);
-    void this.readEverywhere(client, read);
+    const read = clients.schedule.pick([...itemReads, ...bundleReads, ...bundleReads]);
+    void this.readAtAllFrontends(client, read);
     await clients.waitToRetry(clients.schedule.random() * 10);
     const operation = await writeLinked(clients, client, change, subject);
-    for (const situation of situationsOf(change, operation.linked?.answer ?? {})) this.#reached(situation);
-    if (operation.status === 200) void this.readEverywhere(client, read);
+    for (const situation of situationsReachedBy(change, operation.linked?.answer ?? {}))
+      this.#reportSituation(situation);
+    if (operation.status === 200) void this.readAtAllFrontends(client, read);
     return operation;
   }
 
   async read(
     client: number,
-    read: Read,
+    read: LinkedRead,
     port?: number,
   ): Promise<(LinkedAnswer & { position: number }) | undefined> {
     const { clients } = this;
     const answer = await readLinked(clients, client, port ?? clients.schedule.pick(clients.ports), read);
-    for (const situation of answer === undefined ? [] : situationsOf(read, answer)) this.#reached(situation);
+    for (const situation of answer === undefined ? [] : situationsReachedBy(read, answer))
+      this.#reportSituation(situation);
     return answer;
   }
 
-  readEverywhere(client: number, read: Read): Promise<unknown> {
+  readAtAllFrontends(client: number, read: LinkedRead): Promise<unknown> {
     return Promise.all(this.clients.ports.map((port) => this.read(client, read, port)));
   }
 
@@ -117,12 +125,12 @@ export class Shop {
    * Picks a customer's name. Only two customers shop in each ten-second period, so that they reach their purchase
    * limits.
    */
-  customer(): string {
+  drawCustomer(): string {
     const { schedule } = this.clients;
     return `fan-${Math.floor(schedule.now / 10_000) + schedule.between(1, 2)}`;
   }
 
-  lines(items: readonly string[] = itemNames): RequestOf<"order">["lines"] {
+  drawLines(items: readonly string[] = itemNames): RequestOf<"order">["lines"] {
     const { schedule } = this.clients;
     return Array.from({ length: schedule.between(1, 3) }, () => {
       return { item: schedule.pick(items), quantity: schedule.between(1, 2) };
@@ -130,10 +138,11 @@ export class Shop {
   }
 
   /** Chooses a location to receive up to `units` units of one item. */
-  target(units: number): string {
+  drawTargetLocation(units: number): string {
     const { schedule } = this.clients;
-    if (this.#damaged + units >= damagedMax || schedule.chance(0.8)) return schedule.pick(this.selling);
-    this.#damaged += units;
+    if (this.#damagedUnits + units >= damagedUnitsMax || schedule.chance(0.8))
+      return schedule.pick(this.sellingLocations);
+    this.#damagedUnits += units;
     return "damaged";
   }
 }

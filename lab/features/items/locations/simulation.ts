@@ -3,68 +3,71 @@
  * with clients of their own. Every run checks that all units of every item are accounted for at every location.
  */
 import { seededRandom } from "../../../../src/lib/random.ts";
-import { definedStocks, type ItemDefinition } from "../../../../src/market/definition/definition.ts";
+import { type ItemDefinition, toStockFields } from "../../../../src/market/definition/definition.ts";
 import type { Simulation } from "../../../sim/market/simulated-feature.ts";
 import { Customers } from "./customers.ts";
-import { accountingProblem, oversoldProblem } from "./invariants.ts";
-import { initialState, itemNames, itemReads, Shop } from "./shop.ts";
+import { findOversoldItem, findUnaccountedUnits } from "./invariants.ts";
+import { initialLinkedState, itemNames, itemReads, LinkedItemsShop } from "./shop.ts";
 import { type LinkedSituation, situations } from "./situations.ts";
-import { drawChange, openLocation } from "./staff.ts";
+import { drawStaffChange, openLocation } from "./staff.ts";
 
-const linkedShare = 0.25;
+const shareOfRunsWithLinkedItems = 0.25;
 const linkedSalt = 0x6c_69705e;
 
-export const hasLinkedItems = (seed: number): boolean => seededRandom(seed ^ linkedSalt)() < linkedShare;
+export const hasLinkedItems = (seed: number): boolean =>
+  seededRandom(seed ^ linkedSalt)() < shareOfRunsWithLinkedItems;
 
-const items = initialState.items.map(({ item: name, priceMinor, product, uses, free }): ItemDefinition => {
-  const used = Object.entries(uses).map(([pool, units]) => ({
-    item: { kind: "name", name: pool } as const,
-    units,
-  }));
-  const terms = initialState.limits[product ?? ""];
-  return {
-    ...{ name, priceMinor },
-    ...definedStocks(
-      Object.entries(free ?? {}).map(([location, quantity]) => ({ name: location, quantity })),
-    ),
-    ...(product !== undefined && { product: { name: product, ...(terms && { terms }) } }),
-    ...(used.length > 0 && { uses: used }),
-    ...(free === undefined && { hasNoStock: true }),
-  };
-});
+const items = initialLinkedState.items.map(
+  ({ item: name, priceMinor, product, uses, free }): ItemDefinition => {
+    const used = Object.entries(uses).map(([pool, units]) => ({
+      item: { kind: "name", name: pool } as const,
+      units,
+    }));
+    const terms = initialLinkedState.limits[product ?? ""];
+    return {
+      ...{ name, priceMinor },
+      ...toStockFields(
+        Object.entries(free ?? {}).map(([location, quantity]) => ({ name: location, quantity })),
+      ),
+      ...(product !== undefined && { product: { name: product, ...(terms && { terms }) } }),
+      ...(used.length > 0 && { uses: used }),
+      ...(free === undefined && { hasNoStock: true }),
+    };
+  },
+);
 
-const locations = initialState.locations.slice(1).map(({ location: name, sells }) => ({ name, sells }));
+const locations = initialLinkedState.locations.slice(1).map(({ location: name, sells }) => ({ name, sells }));
 
 export const simulation: Simulation<LinkedSituation> = {
   situations,
   items: (seed) => (hasLinkedItems(seed) ? items : []),
   locations: (seed) => (hasLinkedItems(seed) ? locations : []),
   join(scene) {
-    const invariants = { problem: oversoldProblem, finalProblem: accountingProblem };
+    const invariants = { problem: findOversoldItem, finalProblem: findUnaccountedUnits };
     if (!hasLinkedItems(scene.seed)) return invariants;
-    const shop = new Shop(scene);
+    const shop = new LinkedItemsShop(scene);
     return {
       ...invariants,
-      header: { linked: initialState },
+      header: { linked: initialLinkedState },
       ownItems: itemNames,
       start: () => startClients(shop),
       takeOrder: ({ linked }) => linked !== undefined,
       async readEverything() {
-        await Promise.all(itemReads.map((read) => shop.readEverywhere(0, read)));
+        await Promise.all(itemReads.map((read) => shop.readAtAllFrontends(0, read)));
       },
     };
   },
 };
 
-function startClients(shop: Shop): void {
+function startClients(shop: LinkedItemsShop): void {
   const { schedule } = shop.clients;
   const customers = new Customers(shop);
   const pauseMs = schedule.pick([100, 400]);
-  for (let i = 0; i < 3; i++) void shop.run(pauseMs, (client) => customers.act(client));
-  void shop.run(pauseMs, (client) => shop.write(client, drawChange(shop)));
+  for (let i = 0; i < 3; i++) void shop.runClient(pauseMs, (client) => customers.takeRandomAction(client));
+  void shop.runClient(pauseMs, (client) => shop.write(client, drawStaffChange(shop)));
   void openLocation(shop, 0);
-  void shop.run(1_000, (client) => {
-    const filter = schedule.pick([{ customer: shop.customer() }, { item: schedule.pick(itemNames) }]);
+  void shop.runClient(1_000, (client) => {
+    const filter = schedule.pick([{ customer: shop.drawCustomer() }, { item: schedule.pick(itemNames) }]);
     return shop.read(client, { kind: "read-holds", ...filter });
   });
   shop.clients.repeat(150, () => void shop.read(0, schedule.pick(itemReads)));

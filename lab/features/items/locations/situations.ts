@@ -6,10 +6,11 @@ import type { Line, LinkedAnswer, LinkedRequest } from "../../../check/linked-hi
 
 type Answer = LinkedAnswer & { readonly isHit?: boolean };
 
-const isSplit = ({ takes }: Line): boolean => Object.values(takes).some((units) => new Set(units).size > 1);
+const isSplitAcrossLocations = ({ takes }: Line): boolean =>
+  Object.values(takes).some((units) => new Set(units).size > 1);
 
-const conditions = {
-  "a line was split between locations": (_, { lines }) => lines?.some(isSplit),
+const situationConditions = {
+  "a line was split between locations": (_, { lines }) => lines?.some(isSplitAcrossLocations),
   "no single location had everything": (request, { reason }) =>
     "split" in request && !request.split && reason === "insufficient-stock",
   "a used item ran out": (request, { reason, name }) =>
@@ -38,9 +39,9 @@ const conditions = {
   "a product's page was a hit": ({ kind }, { isHit }) => kind === "read-product" && isHit,
 } satisfies Record<string, (request: LinkedRequest, answer: Answer) => boolean | undefined>;
 
-export type LinkedSituation = keyof typeof conditions;
+export type LinkedSituation = keyof typeof situationConditions;
 
-export const situations = Object.keys(conditions) as readonly LinkedSituation[];
+export const situations = Object.keys(situationConditions) as readonly LinkedSituation[];
 
-export const situationsOf = (request: LinkedRequest, answer: Answer): readonly LinkedSituation[] =>
-  situations.filter((situation) => conditions[situation](request, answer));
+export const situationsReachedBy = (request: LinkedRequest, answer: Answer): readonly LinkedSituation[] =>
+  situations.filter((situation) => situationConditions[situation](request, answer));

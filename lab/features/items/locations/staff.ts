@@ -4,39 +4,43 @@
  */
 import type { RequestOf } from "../../../check/linked-history.ts";
 import type { LinkedWrite } from "./requests.ts";
-import { itemNames, type Shop } from "./shop.ts";
+import { itemNames, type LinkedItemsShop } from "./shop.ts";
 
 const stockedItems = ["Hall", "Hall", "Wine", "Wine", "Box", "Poster", "Air-41", "Air-42"];
-const compositeItems = ["Seat", "Table", "Box"];
-const uses = [{ Hall: 1 }, { Hall: 3 }, { Wine: 1 }, { Hall: 1, Wine: 2 }, { Wine: 1, Hall: 2 }];
+const bundleNames = ["Seat", "Table", "Box"];
+const componentChoices = [{ Hall: 1 }, { Hall: 3 }, { Wine: 1 }, { Hall: 1, Wine: 2 }, { Wine: 1, Hall: 2 }];
 
-export async function openLocation(shop: Shop, client: number): Promise<void> {
+export async function openLocation(shop: LinkedItemsShop, client: number): Promise<void> {
   const { http, schedule } = shop.clients;
   await http.wait(schedule.random() * 10_000);
   if (await shop.write(client, { kind: "add-location", location: "south", sells: true }))
-    shop.selling.push("south");
+    shop.sellingLocations.push("south");
 }
 
 /**
  * Draws an edit of a bundle's components. It may remove all components, which gives the item a stock of its own, but
  * never from the item "Seat".
  */
-export function drawUses({ clients: { schedule } }: Shop): RequestOf<"edit"> {
-  const item = schedule.pick(compositeItems);
-  return { kind: "edit", item, uses: item !== "Seat" && schedule.chance(0.2) ? {} : schedule.pick(uses) };
+export function drawBundleEdit({ clients: { schedule } }: LinkedItemsShop): RequestOf<"edit"> {
+  const item = schedule.pick(bundleNames);
+  return {
+    kind: "edit",
+    item,
+    uses: item !== "Seat" && schedule.chance(0.2) ? {} : schedule.pick(componentChoices),
+  };
 }
 
-export function drawChange(shop: Shop): LinkedWrite {
+export function drawStaffChange(shop: LinkedItemsShop): LinkedWrite {
   const { schedule } = shop.clients;
   const restock = (): LinkedWrite => {
     const delta = schedule.pick([-2, 2, 3, 4, 6]);
-    const item = schedule.pick(schedule.chance(0.9) ? stockedItems : compositeItems);
-    return { kind: "restock", item, location: shop.target(Math.abs(delta)), delta };
+    const item = schedule.pick(schedule.chance(0.9) ? stockedItems : bundleNames);
+    return { kind: "restock", item, location: shop.drawTargetLocation(Math.abs(delta)), delta };
   };
   const transfer = (): LinkedWrite => {
-    const lines = shop.lines(stockedItems);
-    const to = shop.target(2 * lines.length);
-    const from = schedule.pick([...shop.selling, "damaged"].filter((location) => location !== to));
+    const lines = shop.drawLines(stockedItems);
+    const to = shop.drawTargetLocation(2 * lines.length);
+    const from = schedule.pick([...shop.sellingLocations, "damaged"].filter((location) => location !== to));
     return { kind: "transfer", from, to, lines };
   };
   const reprice = (): LinkedWrite => ({
@@ -54,7 +58,11 @@ export function drawChange(shop: Shop): LinkedWrite {
     return { kind: "limit", product: "Air", maxPerOrder, maxPerCustomer };
   };
   const releaseMany = (): LinkedWrite => {
-    const [customer, item, holds] = [shop.customer(), schedule.pick(itemNames), shop.holds.slice(-4, -1)];
+    const [customer, item, holds] = [
+      shop.drawCustomer(),
+      schedule.pick(itemNames),
+      shop.holdIds.slice(-4, -1),
+    ];
     const filter = schedule.pick([
       { customer },
       { item },

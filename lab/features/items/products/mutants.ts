@@ -4,15 +4,15 @@ import type { MutantTable } from "../../../sim/mutant.ts";
 export const mutants: MutantTable = {
   "limit-counted-for-each-variant": {
     rule: "a product's limit counts an order's units of all its variants",
-    file: "features/orders/terms-refusal.ts",
+    file: "features/orders/check-terms-of-sale.ts",
     from: "const requested = unitsIn(lines)",
     to: "const requested = unitsIn(lines.filter(({ id }) => id === taken.id))",
   },
   "purchases-counted-for-each-variant": {
     rule: "a customer's earlier purchases count for all variants of the product",
     file: "features/customers/purchases.ts",
-    from: "addUnits(transaction, subject.key,",
-    to: "addUnits(transaction, line.id,",
+    from: "subject.key,\n          customerId(market, given),",
+    to: "line.id, customerId(market, given),",
   },
   "new-variant-not-announced": {
     rule: "caches drop a product's page before an item joins it",

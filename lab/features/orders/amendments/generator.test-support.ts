@@ -6,7 +6,7 @@ import fc from "fast-check";
 import type { amendments } from "../../../../src/features/orders/amendments.ts";
 import {
   type CommandGenerator,
-  earlyOrder,
+  earlyOrderNumber,
   metadataChange,
   requestId,
 } from "../../generator.test-support.ts";
@@ -17,7 +17,7 @@ export const generator: CommandGenerator<typeof amendments> = {
     arbitrary: fc
       .tuple(
         requestId,
-        earlyOrder,
+        earlyOrderNumber,
         fc.nat(300),
         fc.constantFrom({}, {}, { of: "shipping" } as const, { line: 1 }),
       )
@@ -33,13 +33,13 @@ export const generator: CommandGenerator<typeof amendments> = {
   "reverse-refund": {
     weight: 3,
     arbitrary: fc
-      .tuple(requestId, earlyOrder, fc.constantFrom(1, 1, 2))
+      .tuple(requestId, earlyOrderNumber, fc.constantFrom(1, 1, 2))
       .map(([id, order, refundId]) => ({ kind: "reverse-refund", id, order, refundId })),
   },
   "annotate-order": {
     weight: 3,
     arbitrary: fc
-      .tuple(requestId, earlyOrder, metadataChange)
+      .tuple(requestId, earlyOrderNumber, metadataChange)
       .map(([id, order, metadata]) => ({ kind: "annotate-order", id, order, metadata })),
   },
 };

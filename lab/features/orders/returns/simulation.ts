@@ -5,7 +5,7 @@
 
 import { parseOrder } from "../../../../src/client/parse.ts";
 import { assert } from "../../../../src/lib/assert.ts";
-import { writeWithKey } from "../../../sim/market/retried-write.ts";
+import { writeWithNewKey } from "../../../sim/market/retried-write.ts";
 import type { Simulation } from "../../../sim/market/simulated-feature.ts";
 import { jsonRequest, type Write } from "../../../sim/market/writes.ts";
 import type { Request } from "../../../sim/modules/http.ts";
@@ -22,7 +22,7 @@ export const simulation: Simulation<"units of an order were returned"> = {
       const order = returnable.shift();
       if (order === undefined) return;
       const units = schedule.between(1, order.quantity);
-      void writeWithKey(clients, client, returnOf(order.item, order.number, units));
+      void writeWithNewKey(clients, client, returnUnitsWrite(order.item, order.number, units));
     };
     return {
       actions: [{ rank: 2, chance: 0.04, run: giveBack }],
@@ -40,7 +40,7 @@ export const simulation: Simulation<"units of an order were returned"> = {
 };
 
 /** Builds the request that returns `quantity` units of the single-item order `number`. */
-function returnOf(item: string, number: number, quantity: number): Write {
+function returnUnitsWrite(item: string, number: number, quantity: number): Write {
   const request = (units: number): Request =>
     jsonRequest("POST", `/orders/${number}/return`, { lines: [{ line: 0, quantity: units }] });
   return {

@@ -15,7 +15,7 @@ import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../reads/read-services.ts";
-import { hasRules } from "../request/has-rules.ts";
+import { hasRulesVersion } from "../request/has-rules.ts";
 import { exportLimits } from "../request/limits.ts";
 import type { ListQuery, ReadResult } from "../services/replica-client.ts";
 
@@ -35,16 +35,16 @@ export class TableUnavailable extends Error {
   override readonly name = "TableUnavailable";
 }
 
-type Rows = Extract<ReadResult, { kind: "rows" }>;
+type RowsResult = Extract<ReadResult, { kind: "rows" }>;
 
 export class TableReads {
   readonly #services: ReadServices;
   /** The log position of the state that the export shows. */
-  readonly #at: Position;
+  readonly #snapshotPosition: Position;
 
   private constructor(services: ReadServices, at: Position) {
     this.#services = services;
-    this.#at = at;
+    this.#snapshotPosition = at;
   }
 
   /** Creates a reader for the tables as of a log position that includes every change acknowledged before this call. */
@@ -57,11 +57,11 @@ export class TableReads {
     return new TableReads(services, at);
   }
 
-  async #list(query: ListQuery): Promise<Rows> {
+  async #queryList(query: ListQuery): Promise<RowsResult> {
     const { replicas, now } = this.#services;
     const deadlineMs = now() + orderTimes.readDeadlineMs;
     const found = await new Promise<ReadResult>((resolve) =>
-      replicas.askList(query, freshnessAt(this.#at), deadlineMs, resolve),
+      replicas.askList(query, freshnessAt(this.#snapshotPosition), deadlineMs, resolve),
     );
     if (found.kind === "failed") throw new TableUnavailable();
     return found;
@@ -72,7 +72,7 @@ export class TableReads {
     const count = exportLimits.itemsPerPage;
     for (let last = 0; ; ) {
       const first = last + 1;
-      const page = await this.#itemsWithIds(Array.from({ length: count }, (_, i) => first + i));
+      const page = await this.#fetchItemRows(Array.from({ length: count }, (_, i) => first + i));
       const items = readItemRows(page.rows);
       yield items;
       last = items.at(-1)?.id ?? last;
@@ -81,27 +81,33 @@ export class TableReads {
     }
   }
 
-  async #itemsWithIds(ids: readonly number[]): Promise<Rows> {
+  async #fetchItemRows(ids: readonly number[]): Promise<RowsResult> {
     const { replicas, now } = this.#services;
     const query = { kind: "matching", ids, names: [], skus: [] } as const;
     const deadlineMs = now() + orderTimes.readDeadlineMs;
     const found = await new Promise<ReadResult>((resolve) =>
-      replicas.ask(query, freshnessAt(this.#at), "catalog", deadlineMs, resolve),
+      replicas.ask(query, freshnessAt(this.#snapshotPosition), "catalog", deadlineMs, resolve),
     );
     if (found.kind === "failed") throw new TableUnavailable();
     return found;
   }
 
   /** Runs a feature's query and decodes its rows. Returns no rows while the market's rules version is below `since`. */
-  async rows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
-    if (!hasRules(this.#services.replicas.rules, since)) return [];
-    return readRows((await this.#ask(query)).rows, codec);
+  async readFeatureRows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
+    if (!hasRulesVersion(this.#services.replicas.rules, since)) return [];
+    return readRows((await this.#queryReplica(query)).rows, codec);
   }
 
-  async #ask(query: Query): Promise<Rows> {
+  async #queryReplica(query: Query): Promise<RowsResult> {
     const { replicas, now } = this.#services;
     const found = await new Promise<ReadResult>((resolve) =>
-      replicas.ask(query, freshnessAt(this.#at), "replica", now() + orderTimes.readDeadlineMs, resolve),
+      replicas.ask(
+        query,
+        freshnessAt(this.#snapshotPosition),
+        "replica",
+        now() + orderTimes.readDeadlineMs,
+        resolve,
+      ),
     );
     if (found.kind === "failed") throw new TableUnavailable();
     return found;
@@ -109,7 +115,7 @@ export class TableReads {
 
   /** Whether the market has any location other than `default`. */
   async hasLocations(): Promise<boolean> {
-    return (await this.rows({ kind: "locations" }, locationRow, stockSince)).length > 1;
+    return (await this.readFeatureRows({ kind: "locations" }, locationRow, stockSince)).length > 1;
   }
 
   /** Reads the items with these ids, and returns them keyed by id. */
@@ -117,14 +123,14 @@ export class TableReads {
     const items = new Map<number, ItemRow>();
     const all = [...ids];
     for (let i = 0; i < all.length; i += exportLimits.itemsPerPage) {
-      const { rows } = await this.#itemsWithIds(all.slice(i, i + exportLimits.itemsPerPage));
+      const { rows } = await this.#fetchItemRows(all.slice(i, i + exportLimits.itemsPerPage));
       for (const item of readItemRows(rows)) items.set(item.id, item);
     }
     return items;
   }
 
   async order(number: OrderNumber): Promise<OrderState | undefined> {
-    return readOrders((await this.#ask({ kind: "order", number })).rows)[0];
+    return readOrders((await this.#queryReplica({ kind: "order", number })).rows)[0];
   }
 
   /**
@@ -135,13 +141,13 @@ export class TableReads {
     const { after = -1, before, ...conditions } = selection;
     const { time: period = {} } = conditions;
     const { rowsPerPage } = exportLimits;
-    const end = ((await this.#newestOrder(period, before))?.number ?? -1) + 1;
+    const end = ((await this.#findNewestOrder(period, before))?.number ?? -1) + 1;
     // These filters make the replica scan the orders. The range is then capped, so that one query takes at most a few
     // seconds.
     const isScan = (conditions.search?.q ?? conditions.uses ?? conditions.time?.status) !== undefined;
     const spanMax = isScan ? 128 * rowsPerPage : Number.POSITIVE_INFINITY;
     let span: number = rowsPerPage;
-    for (let from = Math.max(after + 1, await this.#firstOrder(period, end)); from < end; ) {
+    for (let from = Math.max(after + 1, await this.#findFirstOrderNumber(period, end)); from < end; ) {
       const to = Math.min(end, from + span);
       const orders = await this.ordersBetween(conditions, from, to);
       if (orders.length >= rowsPerPage && span > rowsPerPage) {
@@ -155,7 +161,7 @@ export class TableReads {
   }
 
   /** Finds the newest order that was placed in the period and has a number less than `below`. */
-  async #newestOrder(
+  async #findNewestOrder(
     { since, until }: Period,
     below = Number.MAX_SAFE_INTEGER,
   ): Promise<OrderRow | undefined> {
@@ -164,7 +170,7 @@ export class TableReads {
       ...(until !== undefined && { until }),
     };
     for (let before: number | undefined = below; before !== undefined; ) {
-      const page: Rows = await this.#list(ordersQuery({ time, before, limit: 1 }));
+      const page: RowsResult = await this.#queryList(ordersQuery({ time, before, limit: 1 }));
       const [found] = readOrders(page.rows);
       if (found !== undefined) return found.order;
       before = page.next;
@@ -183,7 +189,7 @@ export class TableReads {
       before !== undefined && found.length < exportLimits.rowsPerPage;
     ) {
       const after = from === 0 ? {} : { after: from - 1 };
-      const page: Rows = await this.#list(
+      const page: RowsResult = await this.#queryList(
         ordersQuery({ ...conditions, before, ...after, limit: exportLimits.rowsPerPage }),
       );
       found.push(...readOrders(page.rows));
@@ -196,12 +202,12 @@ export class TableReads {
    * Finds the lowest number of any order in the period, by binary search. Returns `end` if no such number is below
    * `end`. Order times need not ascend with order numbers.
    */
-  async #firstOrder(period: Period, end: number): Promise<number> {
+  async #findFirstOrderNumber(period: Period, end: number): Promise<number> {
     if ((period.since ?? 0) <= 0) return 0;
     let [low, high] = [0, end];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      const found = await this.#newestOrder(period, middle + 1);
+      const found = await this.#findNewestOrder(period, middle + 1);
       if (found === undefined) low = middle + 1;
       else high = found.number;
     }
@@ -209,39 +215,41 @@ export class TableReads {
   }
 
   /** The position of the last order that precedes every order placed at or after `since`, or 0 if there is none. */
-  async #positionBefore(since: number): Promise<number> {
-    const count = ((await this.#newestOrder({}))?.number ?? -1) + 1;
-    const first = await this.#firstOrder({ since: since - exportLimits.clockDifferenceMs }, count);
-    return first === 0 ? 0 : ((await this.#newestOrder({}, first))?.position ?? 0);
+  async #findPositionBeforeTime(since: number): Promise<number> {
+    const count = ((await this.#findNewestOrder({}))?.number ?? -1) + 1;
+    const first = await this.#findFirstOrderNumber({ since: since - exportLimits.clockDifferenceMs }, count);
+    return first === 0 ? 0 : ((await this.#findNewestOrder({}, first))?.position ?? 0);
   }
 
   get position(): Position {
-    return this.#at;
+    return this.#snapshotPosition;
   }
 
   /**
    * Reads one page of the changes that name this customer. `next` is the position at which the following page begins,
    * if there is one.
    */
-  async changesOf(
+  async readCustomerChanges(
     customer: string,
     after: number,
     limit: number,
   ): Promise<{ readonly rows: readonly ChangeRow<JournalChange>[]; readonly next: number | undefined }> {
     const query = { kind: "changes", customer, after, limit, withinMs: orderTimes.readDeadlineMs } as const;
-    const { rows, next } = await this.#list(query);
+    const { rows, next } = await this.#queryList(query);
     if (next === undefined) throw new TableUnavailable();
-    return { rows: readChanges(rows), next: next < this.#at ? next : undefined };
+    return { rows: readChanges(rows), next: next < this.#snapshotPosition ? next : undefined };
   }
 
   async *changes(period: Period): AsyncGenerator<readonly ChangeRow<JournalChange>[], void> {
     const { since = 0 } = period;
-    let after = since > 0 ? await this.#positionBefore(since) : 0;
-    while (after < this.#at) {
+    let after = since > 0 ? await this.#findPositionBeforeTime(since) : 0;
+    while (after < this.#snapshotPosition) {
       const query = { kind: "changes", after, limit: exportLimits.rowsPerPage } as const;
-      const { rows, next } = await this.#list({ ...query, withinMs: orderTimes.readDeadlineMs });
+      const { rows, next } = await this.#queryList({ ...query, withinMs: orderTimes.readDeadlineMs });
       if (next === undefined) throw new TableUnavailable();
-      yield readChanges(rows).filter(({ at, position }) => position <= this.#at && isInPeriod(period, at));
+      yield readChanges(rows).filter(
+        ({ at, position }) => position <= this.#snapshotPosition && isInPeriod(period, at),
+      );
       after = next;
     }
   }

@@ -7,7 +7,7 @@ import { ByteReader } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
 import { carriedFromOf } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
-import { personalRow } from "../../../market/changes/erased-rows.ts";
+import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { StockMovement } from "../../../market/items/item-stock.ts";
 
@@ -62,7 +62,7 @@ export function attributionOf(
   if ((key ?? note?.reference) === undefined) return undefined;
   const { followsStockRelease, keepsActor } = schema.kindOfChange(change);
   if (followsStockRelease && !keepsActor) return undefined;
-  const buyer = isBuyer ? personalRow(schema, change)?.customer : undefined;
+  const buyer = isBuyer ? personalRowOf(schema, change)?.customer : undefined;
   const by = key && {
     key: key.name,
     ...(key.id !== 0 && { keyId: key.id }),

@@ -29,9 +29,9 @@ class FakeRequest extends NodeHttpContext {
  * Calls `act` from `calls` nested stack frames. The test uses more frames than a real request needs to reach its
  * refusal.
  */
-function within(calls: number, act: () => void): void {
+function callAtStackDepth(calls: number, act: () => void): void {
   if (calls === 0) act();
-  else within(calls - 1, act);
+  else callAtStackDepth(calls - 1, act);
 }
 
 test("when every queued request is refused as soon as it starts, all of them are answered without a stack overflow", () => {
@@ -46,7 +46,8 @@ test("when every queued request is refused as soon as it starts, all of them are
   const running = others.slice(0, listLimits.concurrent - 1);
   for (const each of running) turns.run(each, () => {});
   const waiting = others.slice(running.length);
-  for (const each of waiting) turns.run(each, () => within(30, () => respondProblem(each, tooManyLists)));
+  for (const each of waiting)
+    turns.run(each, () => callAtStackDepth(30, () => respondProblem(each, tooManyLists)));
   respondProblem(first, tooManyLists);
   for (const { statuses } of waiting) assert.deepEqual(statuses, [503]);
 });
@@ -92,11 +93,11 @@ test("many expired requests are refused over several ticks instead of all at onc
   assert.equal(refused(), count);
 });
 
-function slowChanges(): ChangeMonitor {
+function monitorWithSlowWrites(): ChangeMonitor {
   const changes = new ChangeMonitor();
   changes.submitted(0);
-  changes.answered(0, 1);
-  changes.answered(0, pacingLimits.slowMs);
+  changes.recordLatency(0, 1);
+  changes.recordLatency(0, pacingLimits.slowMs);
   return changes;
 }
 
@@ -112,7 +113,7 @@ test("a queued request that is about to expire is refused, and the next one with
 
 test("while interactive writes are slow, searches are throttled and start in arrival order", () => {
   const clock = { nowMs: 0 };
-  const turns = new ConcurrencyLimiter({ ...listLimits, assumedStepMs: 1 }, slowChanges());
+  const turns = new ConcurrencyLimiter({ ...listLimits, assumedStepMs: 1 }, monitorWithSlowWrites());
   const ran: string[] = [];
   const search = (name: string) => turns.run(new FakeRequest(0, () => clock.nowMs), () => ran.push(name));
   search("a");
@@ -126,7 +127,7 @@ test("while interactive writes are slow, searches are throttled and start in arr
 
 test("while interactive writes are slow, requests for order lists run one at a time, with a pause after each", () => {
   const clock = { nowMs: 0 };
-  const turns = new ConcurrencyLimiter(listLimits, slowChanges());
+  const turns = new ConcurrencyLimiter(listLimits, monitorWithSlowWrites());
   const requests = Array.from({ length: 5 }, () => new FakeRequest(0, () => clock.nowMs));
   const ran: number[] = [];
   for (const [number, each] of requests.entries()) turns.run(each, () => ran.push(number));

@@ -7,7 +7,7 @@ import { type ChangeMonitor, type PacedWork, Pacer } from "../../../lib/pacing.t
 import { type NodeHttpContext, readDeadlineMs, respondProblem } from "../request/http-context.ts";
 import { tooManyLists } from "../request/problem.ts";
 
-interface Limits extends PacedWork {
+interface ConcurrencyLimits extends PacedWork {
   readonly waiting: number;
 }
 
@@ -23,20 +23,20 @@ const refusalsPerTick = 10;
  */
 const timeLeftMinMs = 250;
 
-interface Waiter {
+interface QueuedRequest {
   readonly http: NodeHttpContext;
   readonly handle: () => void;
   readonly deadlineMs: number;
 }
 
 export class ConcurrencyLimiter {
-  readonly #limits: Limits;
+  readonly #limits: ConcurrencyLimits;
   readonly #pacer: Pacer;
-  #starting = false;
+  #isStartingRequests = false;
   /** The queued requests, earliest deadline first. */
-  readonly #waiting: Waiter[] = [];
+  readonly #queue: QueuedRequest[] = [];
 
-  constructor(limits: Limits, changes: ChangeMonitor) {
+  constructor(limits: ConcurrencyLimits, changes: ChangeMonitor) {
     this.#limits = limits;
     this.#pacer = new Pacer(changes, limits);
   }
@@ -47,50 +47,50 @@ export class ConcurrencyLimiter {
    */
   run(http: NodeHttpContext, handle: () => void): void {
     const waiter = { http, handle, deadlineMs: readDeadlineMs(http) };
-    if (this.#waiting.length === 0 && this.#pacer.mayStart(http.now())) this.#start(waiter);
-    else if (this.#waiting.length < this.#limits.waiting) this.#enqueue(waiter);
+    if (this.#queue.length === 0 && this.#pacer.mayStart(http.now())) this.#startRequest(waiter);
+    else if (this.#queue.length < this.#limits.waiting) this.#enqueue(waiter);
     else respondProblem(http, tooManyLists);
   }
 
-  #enqueue(waiter: Waiter): void {
-    const place = this.#waiting.findLastIndex(({ deadlineMs }) => deadlineMs <= waiter.deadlineMs) + 1;
-    this.#waiting.splice(place, 0, waiter);
+  #enqueue(waiter: QueuedRequest): void {
+    const place = this.#queue.findLastIndex(({ deadlineMs }) => deadlineMs <= waiter.deadlineMs) + 1;
+    this.#queue.splice(place, 0, waiter);
   }
 
   /** Counts how many of the waiting requests have too little time left. */
-  #late(nowMs: number): number {
-    const firstInTime = this.#waiting.findIndex(({ deadlineMs }) => deadlineMs > nowMs + timeLeftMinMs);
-    return firstInTime === -1 ? this.#waiting.length : firstInTime;
+  #countExpired(nowMs: number): number {
+    const firstInTime = this.#queue.findIndex(({ deadlineMs }) => deadlineMs > nowMs + timeLeftMinMs);
+    return firstInTime === -1 ? this.#queue.length : firstInTime;
   }
 
-  #start({ http, handle }: Waiter): void {
-    this.#pacer.started(http.now());
+  #startRequest({ http, handle }: QueuedRequest): void {
+    this.#pacer.recordStepStart(http.now());
     http.onAnswered = () => {
       const nowMs = http.now();
-      this.#pacer.ended(nowMs);
-      this.#next(nowMs);
+      this.#pacer.recordStepEnd(nowMs);
+      this.#startQueuedRequests(nowMs);
     };
     handle();
   }
 
-  #next(nowMs: number): void {
-    // A request that is answered synchronously calls this method recursively. Without the `#starting` flag, hundreds of
+  #startQueuedRequests(nowMs: number): void {
+    // A request that is answered synchronously calls this method recursively. Without the `#isStartingRequests` flag, hundreds of
     // refusals in a row would overflow the stack.
-    if (this.#starting) return;
-    this.#starting = true;
+    if (this.#isStartingRequests) return;
+    this.#isStartingRequests = true;
     while (this.#pacer.mayStart(nowMs)) {
-      const [waiter] = this.#waiting.splice(this.#late(nowMs), 1);
+      const [waiter] = this.#queue.splice(this.#countExpired(nowMs), 1);
       if (waiter === undefined) break;
-      if (!waiter.http.response.destroyed) this.#start(waiter);
+      if (!waiter.http.response.destroyed) this.#startRequest(waiter);
     }
-    this.#starting = false;
+    this.#isStartingRequests = false;
   }
 
   /** Call this every few milliseconds. Refuses requests that have waited too long. */
   tick(nowMs: number): void {
-    if (this.#waiting.length === 0) return;
-    const late = this.#waiting.splice(0, Math.min(refusalsPerTick, this.#late(nowMs)));
+    if (this.#queue.length === 0) return;
+    const late = this.#queue.splice(0, Math.min(refusalsPerTick, this.#countExpired(nowMs)));
     for (const { http } of late) respondProblem(http, tooManyLists);
-    this.#next(nowMs);
+    this.#startQueuedRequests(nowMs);
   }
 }

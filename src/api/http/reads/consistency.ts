@@ -21,7 +21,7 @@ export const linearizable: Consistency = { stale: false, atLeast: undefined };
  * Converts the query parameters `consistency` and `atLeast` to a `Consistency`. Returns an error if one of the market's
  * restores from backup (`restorations`) has lost the position `atLeast`.
  */
-export function consistencyOf(
+export function parseConsistency(
   { consistency, atLeast }: { readonly consistency?: "stale"; readonly atLeast?: number },
   restorations: readonly Restoration[],
 ): Consistency | Problem {
@@ -31,7 +31,7 @@ export function consistencyOf(
 }
 
 /** The error for a read that no process could answer in time. */
-export function readProblem({ stale, atLeast }: Consistency): Problem {
+export function readTimeoutProblem({ stale, atLeast }: Consistency): Problem {
   if (atLeast !== undefined) return positionNotReached(atLeast);
   return stale ? noReplicaData : readTimedOut;
 }

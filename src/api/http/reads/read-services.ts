@@ -9,18 +9,18 @@ import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { Restoration } from "../../../protocol/restoration.ts";
 import {
+  addPositionHeader,
   type NodeHttpContext,
   orderTierTiming,
   readDeadlineMs,
   respondData,
   respondProblem,
-  withPosition,
 } from "../request/http-context.ts";
 import type { Problem } from "../request/problem.ts";
 import type { HeldLease, LeaderBarriers } from "../services/read-positions.ts";
 import type { ReplicaClient } from "../services/replica-client.ts";
 import type { Consistency } from "./consistency.ts";
-import { linearizable, readProblem } from "./consistency.ts";
+import { linearizable, readTimeoutProblem } from "./consistency.ts";
 import { tryReadRows } from "./decoding.ts";
 
 export interface ReadServices {
@@ -52,7 +52,7 @@ export function freshnessAtBoth(at: Position, atLeast: Position | undefined): Fr
  * lease if it holds one, and otherwise from the leader (a read barrier). Passes undefined if neither gives a position
  * in time.
  */
-export function whenCurrent(
+export function withLinearizableFreshness(
   { barriers, now }: ReadServices,
   lease: HeldLease,
   then: (freshness: Freshness | undefined) => void,
@@ -81,7 +81,7 @@ export function uncachedHeaders(services: ReadServices, http: NodeHttpContext, a
 }
 
 /** Runs a feature's query as a linearizable read, and answers the request with the rows as rendered by `show`. */
-export function readCurrent<Row>(
+export function serveLinearizableQuery<Row>(
   services: ReadServices,
   http: NodeHttpContext,
   query: FeatureQuery,
@@ -95,7 +95,7 @@ export function readCurrent<Row>(
     return services.replicas.ask(query, freshnessAt(at), "replica", deadlineMs, (found) => {
       const rows = found.kind === "rows" ? tryReadRows(found.rows, codec) : undefined;
       if (found.kind === "failed" || rows === undefined) return failRead(http, linearizable);
-      const headers = withPosition(uncachedHeaders(services, http, false), found.position);
+      const headers = addPositionHeader(uncachedHeaders(services, http, false), found.position);
       const shown = show(rows, found.more);
       return typeof shown === "string" ? send(http, shown, headers) : respondProblem(http, shown, headers);
     });
@@ -106,7 +106,7 @@ export function readCurrent<Row>(
  * Renders one page of a list as JSON. The query must have asked for `limit + 1` rows, which shows whether there is a
  * next page.
  */
-export function listBody<Row>(
+export function renderListPage<Row>(
   rows: readonly Row[],
   more: boolean,
   limit: number,
@@ -120,7 +120,7 @@ export function listBody<Row>(
 
 /** Sends the error for a read that no process answered in time. */
 export function failRead(http: NodeHttpContext, consistency: Consistency): void {
-  failReadWith(http, readProblem(consistency));
+  failReadWith(http, readTimeoutProblem(consistency));
 }
 
 /** Fails a read with the given error. Use it for reads that the client cannot retry with a weaker consistency. */

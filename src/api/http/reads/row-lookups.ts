@@ -87,16 +87,16 @@ export class RowLookups {
    */
   run<Row>(lookup: RowLookup<Row>): void {
     if (lookup.consistency.stale) this.#readLastKnown(lookup);
-    else this.#readNow(lookup);
+    else this.#readLinearizable(lookup);
   }
 
-  #readNow<Row>(lookup: RowLookup<Row>): void {
+  #readLinearizable<Row>(lookup: RowLookup<Row>): void {
     const { http } = lookup;
     const otherwise = (): void => this.#readBehindBarrier(lookup);
     const untilMs = http.startedMs + queryLimits.leasedOrderMs;
     const ask = (at: Position): void => {
-      const answered = this.#lease.whileHeld(this.#answerHandler(lookup, otherwise), otherwise);
-      this.#ask(lookup, at, untilMs, answered);
+      const answered = this.#lease.whileHeld(this.#createAnswerHandler(lookup, otherwise), otherwise);
+      this.#queryReplica(lookup, at, untilMs, answered);
     };
     this.#lease.whenCurrent(http.startedMs, ask, otherwise);
   }
@@ -109,12 +109,12 @@ export class RowLookups {
     const untilMs = lookup.http.startedMs + queryLimits.currentOrderMs;
     return barriers.getPosition(untilMs, (at) => {
       if (at === undefined) otherwise();
-      else this.#ask(lookup, at, untilMs, this.#answerHandler(lookup, otherwise));
+      else this.#queryReplica(lookup, at, untilMs, this.#createAnswerHandler(lookup, otherwise));
     });
   }
 
   /** Sends the query to any replica that has reached both the position `at` and the client's `atLeast` position. */
-  #ask<Row>(
+  #queryReplica<Row>(
     { query, consistency }: RowLookup<Row>,
     at: Position,
     untilMs: number,
@@ -124,7 +124,7 @@ export class RowLookups {
     this.#services.replicas.ask(query, freshness, "replica", untilMs, onAnswer);
   }
 
-  #answerHandler<Row>(lookup: RowLookup<Row>, otherwise: () => void): (found: ReadResult) => void {
+  #createAnswerHandler<Row>(lookup: RowLookup<Row>, otherwise: () => void): (found: ReadResult) => void {
     return (result) => {
       const found = decodeAnswer(lookup, result);
       if (found === undefined) otherwise();

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { connect } from "node:net";
 import { test } from "node:test";
-import { listenerFor } from "../../../processes/frontend/testing/listener.test-support.ts";
+import { openTestListener } from "../../../processes/frontend/testing/listener.test-support.ts";
 import { clientEndedEvent, onAbandoned } from "./abandoned-request.ts";
 
 for (const [what, close, isAnswered] of [
@@ -13,7 +13,7 @@ for (const [what, close, isAnswered] of [
 ] as const) {
   test(`a client that ${what} its request`, async (t) => {
     const asked = Promise.withResolvers<[IncomingMessage, ServerResponse]>();
-    const { port } = await listenerFor(t, { answer: (...http) => asked.resolve(http) });
+    const { port } = await openTestListener(t, { answer: (...http) => asked.resolve(http) });
     const client = connect(port, "127.0.0.1");
     client.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}");
     const [request, response] = await asked.promise;

@@ -7,7 +7,7 @@ import { connect } from "node:net";
 import { describe, test } from "node:test";
 import { present } from "../../../lib/assert.ts";
 import {
-  raw,
+  sendRaw,
   shareWorld,
   until,
   type World,
@@ -16,21 +16,21 @@ import {
 import type { RequestRecord } from "../../../protocol/process.ts";
 import { AccessLog } from "./access-log.ts";
 
-const fish = { name: "FishCo", quantity: 1 };
-const named = (id: string): Record<string, string> => ({ "x-request-id": id });
+const fishOrder = { name: "FishCo", quantity: 1 };
+const requestIdHeaders = (id: string): Record<string, string> => ({ "x-request-id": id });
 
 /** Extra headers that select how a request is served. A second Host header forces it through Node's HTTP server. */
-const ways = { directly: "", "through Node's server": "Host: a\r\n" };
+const headersByServingPath = { directly: "", "through Node's server": "Host: a\r\n" };
 
-function order(fields: string, body = JSON.stringify(fish)): string {
+function rawOrderRequest(fields: string, body = JSON.stringify(fishOrder)): string {
   const head = `POST /orders HTTP/1.1\r\nHost: a\r\n${fields}Connection: close\r\n`;
   return `${head}Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 }
 
-const idIn = (reply: string): string | undefined => /^x-request-id: (.*)$/m.exec(reply)?.[1];
+const requestIdInReply = (reply: string): string | undefined => /^x-request-id: (.*)$/m.exec(reply)?.[1];
 
 /** Returns the one access log record with this request id, without its id, its duration and its undefined fields. */
-function recordOf({ requests }: World, id: string | undefined): Partial<RequestRecord> {
+function findLogRecord({ requests }: World, id: string | undefined): Partial<RequestRecord> {
   const found = requests.filter((record) => record.id === id);
   assert.equal(found.length, 1, `records of ${id}`);
   const { id: _, ms, ...rest } = JSON.parse(JSON.stringify(found[0]));
@@ -41,12 +41,15 @@ function recordOf({ requests }: World, id: string | undefined): Partial<RequestR
 test("without an access log, a reply echoes a valid X-Request-Id and ignores an invalid one", async (t) => {
   const world = await worldFor(t);
   const longest = "x".repeat(128);
-  for (const way of Object.values(ways)) {
+  for (const way of Object.values(headersByServingPath)) {
     for (const id of ["Root=1-67891233-abc;a/b+c", longest])
-      assert.equal(idIn(await raw(world.port, order(`${way}X-Request-ID: ${id}\r\n`))), id);
+      assert.equal(
+        requestIdInReply(await sendRaw(world.port, rawOrderRequest(`${way}X-Request-ID: ${id}\r\n`))),
+        id,
+      );
     for (const id of ["", `${longest}x`, 'a"b', "a b", "é", "a\r\nX-Request-Id: b"]) {
-      const reply = await raw(world.port, order(`${way}X-Request-Id: ${id}\r\n`));
-      assert.deepEqual([reply.slice(9, 12), idIn(reply)], ["200", undefined], id);
+      const reply = await sendRaw(world.port, rawOrderRequest(`${way}X-Request-Id: ${id}\r\n`));
+      assert.deepEqual([reply.slice(9, 12), requestIdInReply(reply)], ["200", undefined], id);
     }
   }
   assert.deepEqual(world.requests, []);
@@ -61,21 +64,24 @@ describe("the access log", () => {
   });
   const posted = { method: "POST", route: "/orders" };
 
-  for (const [how, way] of Object.entries(ways)) {
+  for (const [how, way] of Object.entries(headersByServingPath)) {
     test(`records an order, its retry and a refusal under their request ids, when the requests are answered ${how}`, async () => {
-      const keyed = order(
+      const keyed = rawOrderRequest(
         `${way}Idempotency-Key: key-${way.length}\r\nX-Request-Id: first-${way.length}\r\n`,
       );
-      const reply = await raw(world.port, keyed);
+      const reply = await sendRaw(world.port, keyed);
       const position = Number(/bazaar-position: (\d+)/.exec(reply)?.[1]);
       const placed = { ...posted, status: 200, position, order: world.market.orders.at(-1)?.number };
-      assert.deepEqual(recordOf(world, `first-${way.length}`), placed);
+      assert.deepEqual(findLogRecord(world, `first-${way.length}`), placed);
 
-      const again = recordOf(world, idIn(await raw(world.port, keyed.replace("first", "again"))));
+      const again = findLogRecord(
+        world,
+        requestIdInReply(await sendRaw(world.port, keyed.replace("first", "again"))),
+      );
       assert.deepEqual([again.order, again.replayed], [placed.order, true]);
 
-      const newId = idIn(await raw(world.port, order(way, "{")));
-      assert.deepEqual(recordOf(world, newId), { ...posted, status: 400, reason: "malformed" });
+      const newId = requestIdInReply(await sendRaw(world.port, rawOrderRequest(way, "{")));
+      assert.deepEqual(findLogRecord(world, newId), { ...posted, status: 400, reason: "malformed" });
     });
 
     test(`records an order's number even if the client disconnected before the reply, when the request is answered ${how}`, async () => {
@@ -83,7 +89,7 @@ describe("the access log", () => {
       const [id, before] = [`left-${way.length}`, replica.submissions];
       replica.silent = true;
       const socket = connect(world.port, "127.0.0.1");
-      socket.write(order(`${way}X-Request-Id: ${id}\r\n`));
+      socket.write(rawOrderRequest(`${way}X-Request-Id: ${id}\r\n`));
       await until("the submission", () => replica.submissions > before);
       socket.resetAndDestroy();
       await world.get("/nothing");
@@ -91,23 +97,27 @@ describe("the access log", () => {
       // A new term makes the front-end resend its unanswered submissions.
       replica.lead(way.length + 2, 1, true);
       await until("the record", () => world.requests.some((record) => record.id === id));
-      assert.equal(recordOf(world, id).order, world.market.orders.at(-1)?.number);
+      assert.equal(findLogRecord(world, id).order, world.market.orders.at(-1)?.number);
     });
   }
 
   test("an access log record lists a batch's order numbers, and names the route of a read that hit the cache", async () => {
     const first = world.market.orders.length;
-    await world.post("/orders/batch", { orders: [fish, { name: "Nobody", quantity: 1 }, fish] }, named("b"));
-    assert.deepEqual(recordOf(world, "b").orders, [[first, first + 1]]);
+    await world.post(
+      "/orders/batch",
+      { orders: [fishOrder, { name: "Nobody", quantity: 1 }, fishOrder] },
+      requestIdHeaders("b"),
+    );
+    assert.deepEqual(findLogRecord(world, "b").orders, [[first, first + 1]]);
     let { headers } = await world.get("/stocks/FishCo");
     while (headers.get("x-cache") !== "hit") ({ headers } = await world.get("/stocks/FishCo"));
-    const { route, cache } = recordOf(world, headers.get("x-request-id") ?? "");
+    const { route, cache } = findLogRecord(world, headers.get("x-request-id") ?? "");
     assert.deepEqual([route, cache], ["/stocks/:name", "hit"]);
   });
 
   test("the access log never contains tokens, order secrets or customer names, whether sent in the path, query, headers or body", async () => {
     const authorization = "Bearer sesame";
-    const wish = { ...fish, customer: "zoe", reference: "zoe" };
+    const wish = { ...fishOrder, customer: "zoe", reference: "zoe" };
     const { body } = await world.post("/orders", wish, { "idempotency-key": "zoe" });
     const { number, secret } = body.data;
     const before = world.requests.length;
@@ -128,8 +138,8 @@ test("a log record lists at most 100 ranges of order numbers, and only counts th
   const records: RequestRecord[] = [];
   const log = new AccessLog({ write: (record) => records.push(record), routeOf: () => "", now: () => 0 });
   const logged = present(log.begin("a", "POST"), "the request");
-  logged.batch().push(1, ...Array.from({ length: 103 }, (_, i) => 2 * (102 - i)));
-  log.answered(logged, "/", "HTTP/1.1 200 OK\r\n");
+  logged.startOrderList().push(1, ...Array.from({ length: 103 }, (_, i) => 2 * (102 - i)));
+  log.logDirectReply(logged, "/", "HTTP/1.1 200 OK\r\n");
   const { orders = [], moreOrders } = present(records[0], "the record");
   assert.deepEqual([orders.length, orders[0], orders.at(-1), moreOrders], [100, [0, 2], [200, 200], 2]);
 });

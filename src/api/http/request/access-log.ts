@@ -15,12 +15,12 @@ import type { Caller } from "./caller.ts";
 import type { MeteredRoute } from "./metrics.ts";
 
 /** Maximum number of order-number ranges in a batch's record. Further orders are only counted. */
-const rangesMax = 100;
+const orderRangesMax = 100;
 /**
  * A write request may still be executed after its client has disconnected. Its log record waits this long for the
  * result.
  */
-const lateResultMs = 60_000;
+const lateResultWaitMs = 60_000;
 /** The status that nginx logs for a client that left before the reply. HTTP does not define it. */
 const clientClosedStatus = 499;
 
@@ -50,31 +50,31 @@ export class LoggedRequest {
   }
 
   /** Records the route that matched. `segment` is the path parameter. */
-  routed({ method, path }: MeteredRoute, segment: string): void {
+  recordRoute({ method, path }: MeteredRoute, segment: string): void {
     this.route = path;
     this.isChange = method !== "GET";
     if (path.startsWith("/orders/:number") && /^[0-9]{1,15}$/.test(segment)) this.order = Number(segment);
   }
 
   /** Starts an empty list of order numbers for a batch request, and returns it for the batch's handler to fill. */
-  batch(): number[] {
+  startOrderList(): number[] {
     this.orders = [];
     return this.orders;
   }
 
-  admitted({ actor }: Caller): void {
+  recordCaller({ actor }: Caller): void {
     // The tokens configured for the market itself, such as `BAZAAR_TOKEN`, have the key id 0, which is not logged.
     this.keyId = actor?.key?.id || undefined;
   }
 }
 
-function rangesOf(numbers: readonly number[]): Pick<RequestRecord, "orders" | "moreOrders"> {
+function toOrderRanges(numbers: readonly number[]): Pick<RequestRecord, "orders" | "moreOrders"> {
   const orders: [number, number][] = [];
   let moreOrders = 0;
   for (const number of Float64Array.from(numbers).sort()) {
     const last = orders.at(-1);
     if (last !== undefined && number <= last[1] + 1) last[1] = number;
-    else if (orders.length < rangesMax) orders.push([number, number]);
+    else if (orders.length < orderRangesMax) orders.push([number, number]);
     else moreOrders++;
   }
   return { orders, ...(moreOrders > 0 && { moreOrders }) };
@@ -122,16 +122,16 @@ export class AccessLog {
    * Writes the record of a request that was answered without Node's HTTP server. `head` is the raw text of the reply's
    * status line and headers.
    */
-  answered(logged: LoggedRequest, url: string, head: string): void {
+  logDirectReply(logged: LoggedRequest, url: string, head: string): void {
     const status = Number(head.slice("HTTP/1.1 ".length, "HTTP/1.1 200".length));
-    this.#write(logged, url, status, (name) => headerValueIn(head, name));
+    this.#writeRecord(logged, url, status, (name) => headerValueIn(head, name));
   }
 
   /**
    * Watches a request that Node's HTTP server handles, and writes its record when the reply begins. The caller must
    * first set some header on the response, or Node does not retain the reply's headers.
    */
-  follow(
+  watchNodeRequest(
     request: IncomingMessage,
     response: ServerResponse,
     id: string | undefined,
@@ -145,7 +145,7 @@ export class AccessLog {
       if (isWritten) return;
       isWritten = true;
       clearTimeout(timer);
-      this.#write(logged, request.url ?? "", status, (name) => response.getHeader(name)?.toString());
+      this.#writeRecord(logged, request.url ?? "", status, (name) => response.getHeader(name)?.toString());
     };
     // Node has no event for the beginning of a reply, and none at all for a reply to a client that has left.
     const writeHead = response.writeHead.bind(response);
@@ -156,17 +156,17 @@ export class AccessLog {
     }) as typeof writeHead;
     response.on("close", () => {
       if (isWritten || !logged.isChange || !request.complete) write(clientClosedStatus);
-      else timer = setTimeout(write, lateResultMs, clientClosedStatus).unref();
+      else timer = setTimeout(write, lateResultWaitMs, clientClosedStatus).unref();
     });
     return logged;
   }
 
-  /** Returns the log record of a request that was passed to `follow`. */
-  of(request: IncomingMessage): LoggedRequest | undefined {
+  /** Returns the log record of a request that was passed to `watchNodeRequest`. */
+  getLoggedRequest(request: IncomingMessage): LoggedRequest | undefined {
     return this.#requests.get(request);
   }
 
-  #write(
+  #writeRecord(
     logged: LoggedRequest,
     url: string,
     status: number,
@@ -187,7 +187,7 @@ export class AccessLog {
       replayed: header("idempotent-replayed") === undefined ? undefined : true,
       cache,
       keyId,
-      ...(orders && rangesOf(orders)),
+      ...(orders && toOrderRanges(orders)),
     };
     this.#host.write?.(record);
     if (logged.trace !== undefined) this.#host.tracer?.end(logged.trace, logged, record, url);

@@ -24,7 +24,7 @@ export interface AccessRule {
 
 export const allowEverybody: AccessRule = { keys: "any", buyers: true, strangers: "private" };
 /** Allows all API keys, buyers, and callers without credentials unless the market is private. */
-export const visitors: AccessRule = { keys: "any", buyers: true, strangers: "shop" };
+export const allowVisitors: AccessRule = { keys: "any", buyers: true, strangers: "shop" };
 /** The callers who see hidden items and sales figures. */
 export const allowStaff: AccessRule = { keys: ["read", "checkout", "stock"], strangers: "open" };
 /**
@@ -41,7 +41,7 @@ export const allowScopesOrOpenMarket = (...keys: readonly Scope[]): AccessRule =
 });
 
 const allowAmountReaders = allowOperators("read", "checkout");
-const allowPackers = allowOperators("fulfill");
+const allowShippers = allowOperators("fulfill");
 
 export interface Caller {
   /** The actor that is recorded in the caller's commands. Undefined for an anonymous caller. */
@@ -65,12 +65,12 @@ export interface Caller {
 export const isPublicCaller = (caller: Caller): boolean => caller.lacks(allowStaff) !== undefined;
 
 /** Whether the caller has a key that may ship orders but may not see their amounts. */
-const isPacker = (caller: Caller): boolean =>
-  caller.lacks(allowAmountReaders) !== undefined && caller.lacks(allowPackers) === undefined;
+const isShippingOnlyKey = (caller: Caller): boolean =>
+  caller.lacks(allowAmountReaders) !== undefined && caller.lacks(allowShippers) === undefined;
 
-export function audienceOf(caller: Caller): Audience {
+export function callerAudience(caller: Caller): Audience {
   if (!isPublicCaller(caller)) return "staff";
-  return caller.market?.hidesFigures || isPacker(caller) ? "public-without-figures" : "public";
+  return caller.market?.hidesFigures || isShippingOnlyKey(caller) ? "public-without-figures" : "public";
 }
 
 export const recheckPermission = async (caller: Caller, allow: AccessRule): Promise<Problem | undefined> =>

@@ -11,6 +11,6 @@ import type { RulesNotice } from "../../../protocol/service.ts";
  * replica cannot decode newer commands and queries. If that assumption would give a wrong answer, refuse the request
  * with `unsupported` or the route's `since`, or wait with `whenRulesKnown`.
  */
-export function hasRules(rules: RulesNotice | undefined, version: number): boolean {
+export function hasRulesVersion(rules: RulesNotice | undefined, version: number): boolean {
   return (rules?.version ?? 1) >= version;
 }

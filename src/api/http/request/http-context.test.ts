@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { raw } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { sendRaw } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { NodeHttpContext, respond } from "./http-context.ts";
 import { createMetrics } from "./metrics.ts";
 
@@ -22,7 +22,7 @@ test("a pipelined reply that is ready early is sent after its `100 Continue`, fo
   const get = "GET / HTTP/1.1\r\nHost: a\r\n";
   const expecting = `${get}Expect: 100-continue\r\n`;
   const { port } = server.address() as AddressInfo;
-  const answer = await raw(port, `${get}\r\n${expecting}\r\n${expecting}Connection: close\r\n\r\n`);
+  const answer = await sendRaw(port, `${get}\r\n${expecting}\r\n${expecting}Connection: close\r\n\r\n`);
   const final = String.raw`HTTP/1\.1 200 OK\r\n[^{]*\r\n\r\n{"data":\[\]}\n`;
   assert.match(answer, new RegExp(String.raw`^${final}(HTTP/1\.1 100 Continue\r\n\r\n${final}){2}$`));
 });

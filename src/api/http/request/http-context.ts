@@ -7,13 +7,13 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import type { Position } from "../../../lib/units.ts";
-import { decimal } from "../../../market/values/money.ts";
+import { formatMinorUnits } from "../../../market/values/money.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { AccessLog, LoggedRequest } from "./access-log.ts";
 import type { AccessRule, Caller, Gate, Peer } from "./caller.ts";
 import { uncheckedCaller } from "./caller.ts";
-import { countDuration, countError, type MeteredRoute, type Metrics } from "./metrics.ts";
-import { changeFailed, internalError, type Problem, renderProblem } from "./problem.ts";
+import { countError, type MeteredRoute, type Metrics, recordReplyDuration } from "./metrics.ts";
+import { internalError, internalErrorAfterSubmit, type Problem, renderProblem } from "./problem.ts";
 import { admitReply, isDisconnected, tooManyUnreadReplies } from "./unread-replies.ts";
 
 /** One HTTP request, and the means to answer it. This is all that handlers need unless they stream. */
@@ -86,7 +86,7 @@ export class NodeHttpContext implements HttpContext {
     this.metrics = metrics;
     this.now = now;
     this.startedMs = now();
-    this.logged = accessLog?.of(request);
+    this.logged = accessLog?.getLoggedRequest(request);
   }
 
   get peer(): Peer {
@@ -102,7 +102,7 @@ export class NodeHttpContext implements HttpContext {
   }
 
   send(status: number, body: string | Uint8Array, headers: string[], type: string): void {
-    send(this.response, status, body, headers, type);
+    writeResponse(this.response, status, body, headers, type);
   }
 }
 
@@ -110,7 +110,7 @@ export class NodeHttpContext implements HttpContext {
  * Routes and answers an API request. For a dialect's request, `method` and `url` are those of the API call that it was
  * translated to.
  */
-export type Serve = (http: NodeHttpContext, method: string | undefined, url: string) => void;
+export type ServeApiRequest = (http: NodeHttpContext, method: string | undefined, url: string) => void;
 
 /** Translates between the API and a client that speaks a dialect (dialects/dialect-handler.ts). */
 export interface DialectTranslator {
@@ -158,7 +158,7 @@ export function respond(
     return;
   }
   const nowMs = http.now();
-  countDuration(metrics, http.route, nowMs - startedMs);
+  recordReplyDuration(metrics, http.route, nowMs - startedMs);
   if (!headers.includes("server-timing")) headers.push("server-timing", serverTiming(nowMs, startedMs, {}));
   if (translator === undefined) {
     http.send(status, body, headers, type);
@@ -192,12 +192,12 @@ export async function respondInParts(
     respond(http, status, translator === undefined ? only : Buffer.concat(parts), headers);
     return;
   }
-  countDuration(metrics, http.route, http.now() - startedMs);
+  recordReplyDuration(metrics, http.route, http.now() - startedMs);
   let length = 1;
   for (const part of parts) length += part.length;
   headers.push("cache-control", cacheControl, "content-type", jsonType, "content-length", String(length));
   response.writeHead(status, headers);
-  sendHead(response);
+  flushHeaders(response);
   // Count the reply as unread, but ignore the limit: the reply to a write request is never refused.
   admitReply(http, length);
   for (const part of parts) {
@@ -228,11 +228,11 @@ export function whenDrained(response: ServerResponse, socket: Socket): Promise<v
  * wait, Node would send them before the same request's `100 Continue`, which the client would then read as part of the
  * body.
  */
-function sendHead(response: ServerResponse): void {
+function flushHeaders(response: ServerResponse): void {
   response.write("");
 }
 
-function send(
+function writeResponse(
   response: ServerResponse,
   status: number,
   text: string | Uint8Array,
@@ -247,7 +247,7 @@ function send(
   headers.push("cache-control", cacheControl, "content-type", type, "content-length", String(length));
   response.writeHead(status, headers);
   if (typeof body !== "string") {
-    sendHead(response);
+    flushHeaders(response);
     response.write(body);
     response.end(end);
     return;
@@ -269,7 +269,7 @@ export function readDeadlineMs({ startedMs }: HttpContext): number {
   return startedMs + orderTimes.readDeadlineMs;
 }
 
-export function withPosition(headers: string[], position: Position): string[] {
+export function addPositionHeader(headers: string[], position: Position): string[] {
   headers.push("bazaar-position", String(position));
   return headers;
 }
@@ -300,14 +300,14 @@ export function respondInternalError(http: HttpContext): void {
   const { key, isAnswered } = http;
   if (isAnswered) return;
   if (key === undefined) respondProblem(http, internalError);
-  else respondProblem(http, changeFailed, ["idempotency-key", key]);
+  else respondProblem(http, internalErrorAfterSubmit, ["idempotency-key", key]);
 }
 
 /**
  * Runs a callback that continues a request's handling. If it throws, the client gets a 500 before the exception ends
  * the process.
  */
-export function runStep(http: HttpContext, step: () => void): void {
+export function runRequestStep(http: HttpContext, step: () => void): void {
   try {
     step();
   } catch (error) {
@@ -319,7 +319,7 @@ export function runStep(http: HttpContext, step: () => void): void {
 /**
  * Sends the error for a request that was refused before anything was submitted to a replica, and counts it as rejected.
  */
-export function reject(http: HttpContext, problem: Problem): void {
+export function rejectRequest(http: HttpContext, problem: Problem): void {
   http.metrics.rejected++;
   respondProblem(http, problem);
 }
@@ -328,7 +328,7 @@ export function reject(http: HttpContext, problem: Problem): void {
  * The value of a header, without creating an object of all headers. `name` is in lower case. The values of a
  * repeated header are joined with a comma and a space, as HTTP defines.
  */
-export function header(request: HttpContext["request"], name: string): string | undefined {
+export function headerValue(request: HttpContext["request"], name: string): string | undefined {
   const raw = request.rawHeaders;
   let value: string | undefined;
   for (let i = 0; i < raw.length; i += 2) {
@@ -340,7 +340,9 @@ export function header(request: HttpContext["request"], name: string): string | 
 }
 
 /** The precomputed decimal places (such as `.25`) for 0 to 999 microseconds, because formatting fractions is slow. */
-const fractionTexts = Array.from({ length: 1_000 }, (_, microseconds) => decimal(microseconds, 3).slice(1));
+const fractionTexts = Array.from({ length: 1_000 }, (_, microseconds) =>
+  formatMinorUnits(microseconds, 3).slice(1),
+);
 
 /** Formats milliseconds with up to three decimals, for `Server-Timing`. */
 function formatDuration(ms: number): string {
@@ -378,12 +380,17 @@ export function orderTierTiming({ startedMs, now }: HttpContext): string[] {
  * Checks the request's credentials against `allow`. Calls `then` if the request is allowed, and otherwise sends the
  * error.
  */
-export function admit(gate: Gate, http: NodeHttpContext, allow: AccessRule, then: () => void): void {
+export function authorizeRequest(
+  gate: Gate,
+  http: NodeHttpContext,
+  allow: AccessRule,
+  then: () => void,
+): void {
   const { request } = http;
   gate.decide(request, request.socket, allow, (verdict) => {
     if ("status" in verdict) return respondProblem(http, verdict);
     http.caller = verdict;
-    http.logged?.admitted(verdict);
+    http.logged?.recordCaller(verdict);
     // The client may have disconnected during the access check. A handler would then wait forever for the end of the
     // body.
     return request.socket.destroyed ? undefined : then();

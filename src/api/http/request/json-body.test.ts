@@ -11,20 +11,21 @@ import {
   until,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { listenerFor } from "../../../processes/frontend/testing/listener.test-support.ts";
+import { openTestListener } from "../../../processes/frontend/testing/listener.test-support.ts";
 import { NodeHttpContext } from "./http-context.ts";
 import { readJson } from "./json-body.ts";
-import { JsonNesting } from "./json-nesting.ts";
+import { JsonNestingChecker } from "./json-nesting.ts";
 import { LargeBodyQueue } from "./large-body-queue.ts";
 import { httpLimits } from "./limits.ts";
 import { createMetrics } from "./metrics.ts";
 
-const nestsDeeper = (text: Uint8Array, most: number): boolean => new JsonNesting(most).exceedsLimit(text);
-const bytes = (text: string): Uint8Array => Buffer.from(text);
+const exceedsNestingDepth = (text: Uint8Array, most: number): boolean =>
+  new JsonNestingChecker(most).exceedsLimit(text);
+const utf8Bytes = (text: string): Uint8Array => Buffer.from(text);
 
-function depthOf(value: unknown): number {
+function nestingDepth(value: unknown): number {
   if (typeof value !== "object" || value === null) return 0;
-  return 1 + Math.max(0, ...Object.values(value).map(depthOf));
+  return 1 + Math.max(0, ...Object.values(value).map(nestingDepth));
 }
 
 test("the measured JSON nesting depth ignores brackets inside strings", () => {
@@ -40,28 +41,28 @@ test("the measured JSON nesting depth ignores brackets inside strings", () => {
   })).value;
   fc.assert(
     fc.property(values, fc.integer({ min: 1, max: 9 }), (value, piece) => {
-      const json = bytes(JSON.stringify(value));
-      const depth = depthOf(value);
+      const json = utf8Bytes(JSON.stringify(value));
+      const depth = nestingDepth(value);
       for (const most of [depth, depth - 1]) {
-        const inPieces = new JsonNesting(most);
+        const inPieces = new JsonNestingChecker(most);
         let isDeeper = false;
         for (let end = piece; !isDeeper && end < json.length + piece; end += piece) {
           isDeeper = inPieces.exceedsLimit(json.subarray(0, end));
         }
         assert.equal(isDeeper, most < depth);
-        assert.equal(nestsDeeper(json, most), most < depth);
+        assert.equal(exceedsNestingDepth(json, most), most < depth);
       }
     }),
   );
 });
 
 test("unclosed brackets count towards the nesting depth", () => {
-  assert.equal(nestsDeeper(bytes("[".repeat(33)), 32), true);
-  assert.equal(nestsDeeper(bytes('{"a":'.repeat(33)), 32), true);
-  assert.equal(nestsDeeper(bytes("[]".repeat(1_000)), 32), false);
+  assert.equal(exceedsNestingDepth(utf8Bytes("[".repeat(33)), 32), true);
+  assert.equal(exceedsNestingDepth(utf8Bytes('{"a":'.repeat(33)), 32), true);
+  assert.equal(exceedsNestingDepth(utf8Bytes("[]".repeat(1_000)), 32), false);
 });
 
-const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextEventLoopTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test("large request bodies are handled one at a time, and refused when their queue is full", async () => {
   const bodies = new LargeBodyQueue();
@@ -80,8 +81,8 @@ test("large request bodies are handled one at a time, and refused when their que
   assert.deepEqual(begun, [0]);
   assert.deepEqual(taken.indexOf(false), 17, "one is read and sixteen wait");
   answers.shift()?.();
-  await settled();
-  await settled();
+  await nextEventLoopTurn();
+  await nextEventLoopTurn();
   assert.deepEqual(begun, [0, 1]);
   assert.equal(arrive(20), true);
 });
@@ -119,14 +120,14 @@ test("once partly received bodies reach their memory limit, large bodies are ref
   assert.deepEqual(await placeLarge(), [200, undefined]);
 });
 
-const body = '{"name":"FishCo","quantity":1}';
-const head = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n`;
+const orderBody = '{"name":"FishCo","quantity":1}';
+const orderRequestHead = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${orderBody.length}\r\n\r\n`;
 
 /**
  * Resolves to everything that the socket received, once it closes. Writes `more` to the socket as soon as the first
  * bytes arrive.
  */
-async function answerTo(socket: Socket, more: string): Promise<string> {
+async function readUntilClosed(socket: Socket, more: string): Promise<string> {
   let answer = "";
   socket.on("data", (chunk) => {
     if (answer === "") socket.write(more);
@@ -142,7 +143,7 @@ test("an order that is sent after the connection's 408 timeout reply is not plac
   Object.assign(httpLimits, { headersTimeoutMs: 100, requestTimeoutMs: 100 });
   const world = await worldFor(t);
   Object.assign(httpLimits, usual);
-  const answer = await answerTo(connect(world.port, "127.0.0.1"), head + body);
+  const answer = await readUntilClosed(connect(world.port, "127.0.0.1"), orderRequestHead + orderBody);
   assert.match(answer, /^HTTP\/1\.1 408 /);
   assert.match(answer, /\r\nConnection: close\r\n/);
   assert.equal(answer.match(/HTTP\/1\.1/g)?.length, 1, "one reply");
@@ -158,9 +159,9 @@ test("a body that is completed after its request timed out is ignored", async (t
     requests.push(`${request.method} ${request.url}`);
     readJson(new NodeHttpContext(request, response, host), () => read++);
   };
-  const { port } = await listenerFor(t, { answer }, timeouts);
+  const { port } = await openTestListener(t, { answer }, timeouts);
   const socket = connect(port, "127.0.0.1");
-  socket.write(head + body.slice(0, 9));
-  assert.match(await answerTo(socket, body.slice(9)), /^HTTP\/1\.1 408 /);
+  socket.write(orderRequestHead + orderBody.slice(0, 9));
+  assert.match(await readUntilClosed(socket, orderBody.slice(9)), /^HTTP\/1\.1 408 /);
   assert.deepEqual([requests, read], [["POST /orders"], 0]);
 });

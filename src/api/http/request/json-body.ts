@@ -8,16 +8,16 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import {
   type BufferedHttpContext,
   type HttpContext,
-  header,
+  headerValue,
   isLastReplySent,
   type NodeHttpContext,
   respondProblem,
 } from "./http-context.ts";
-import { JsonNesting } from "./json-nesting.ts";
+import { JsonNestingChecker } from "./json-nesting.ts";
 import { httpLimits } from "./limits.ts";
 import { describeValue, malformed, type Problem, problem, tooManyRequests } from "./problem.ts";
 
-const jsonType = /^application\/json[ \t]*(;[ \t]*charset[ \t]*=[ \t]*"?utf-8"?[ \t]*)?$/i;
+const jsonTypePattern = /^application\/json[ \t]*(;[ \t]*charset[ \t]*=[ \t]*"?utf-8"?[ \t]*)?$/i;
 
 const bodyTooLarge = (bytesMax: number): Problem =>
   problem("too-large", `The body is larger than ${bytesMax} bytes; split the request into smaller ones.`);
@@ -27,21 +27,21 @@ const bodyTooDeep = malformed(
 );
 
 /** The content type that `curl -d` and browsers' forms send. */
-const formType = /^application\/x-www-form-urlencoded[ \t]*(;|$)/i;
+const formTypePattern = /^application\/x-www-form-urlencoded[ \t]*(;|$)/i;
 
 function isJsonType(type: string | undefined): boolean {
-  return type === "application/json" || (type !== undefined && jsonType.test(type));
+  return type === "application/json" || (type !== undefined && jsonTypePattern.test(type));
 }
 
 /** Checks the content type. `acceptsForms` also allows JSON that is sent with a form's content type, or with none. */
 function contentTypeProblem({ request }: HttpContext, acceptsForms: boolean): Problem | undefined {
-  const type = header(request, "content-type");
-  if (!isJsonType(type) && !(acceptsForms && (type === undefined || formType.test(type))))
+  const type = headerValue(request, "content-type");
+  if (!isJsonType(type) && !(acceptsForms && (type === undefined || formTypePattern.test(type))))
     return problem(
       "unsupported-media-type",
       `The body must be sent with Content-Type: application/json; got ${describeValue(type)}.`,
     );
-  const encoding = header(request, "content-encoding");
+  const encoding = headerValue(request, "content-encoding");
   if (encoding !== undefined && encoding.toLowerCase() !== "identity")
     return problem(
       "unsupported-media-type",
@@ -57,8 +57,8 @@ function contentTypeProblem({ request }: HttpContext, acceptsForms: boolean): Pr
  */
 export function isCrossOrigin({ request, response }: NodeHttpContext): boolean {
   if (response.hasHeader("access-control-allow-origin")) return false;
-  const origin = header(request, "origin");
-  return origin !== undefined && origin.replace(/^https?:\/\//, "") !== header(request, "host");
+  const origin = headerValue(request, "origin");
+  return origin !== undefined && origin.replace(/^https?:\/\//, "") !== headerValue(request, "host");
 }
 
 interface BodyOptions {
@@ -88,7 +88,7 @@ export function readJson(
     return wrongType === undefined ? handleBody(http.body) : respondProblem(http, wrongType);
   }
   const handleEmpty = empty === undefined ? undefined : () => read(empty);
-  return receive(http, contentTypeProblem(http, acceptsForms), handleBody, handleEmpty);
+  return receiveBody(http, contentTypeProblem(http, acceptsForms), handleBody, handleEmpty);
 }
 
 /**
@@ -102,10 +102,10 @@ export type HandleBody = (bytes: Buffer) => Promise<void> | void;
  * request, answers it with the error instead.
  */
 export function readJsonBytes(http: NodeHttpContext, handleBody: HandleBody): void {
-  receive(http, contentTypeProblem(http, false), handleBody);
+  receiveBody(http, contentTypeProblem(http, false), handleBody);
 }
 
-function receive(
+function receiveBody(
   http: NodeHttpContext,
   wrongType: Problem | undefined,
   handleBody: HandleBody,
@@ -114,7 +114,7 @@ function receive(
   const { request } = http;
   const setPartialBytes = trackPartialBody(http);
   // `NaN` for a chunked body, which does not announce its length.
-  const announced = Number(header(request, "content-length"));
+  const announced = Number(headerValue(request, "content-length"));
   let bytes: Buffer = emptyBuffer;
   let length = 0;
   const bytesMax =
@@ -157,11 +157,11 @@ function queueLargeBody(http: NodeHttpContext, bytes: Buffer, handleBody: Handle
     if (!request.socket.destroyed && !isLastReplySent(http)) await handleBody(bytes);
   };
   const waits = metrics.bodies.large.enqueue({ bytes: bytes.length, startedMs, read });
-  if (!waits) respondProblem(http, busyProblem(request));
+  if (!waits) respondProblem(http, tooManyRequestsProblem(request));
 }
 
-function busyProblem(request: IncomingMessage): Problem {
-  return header(request, "idempotency-key") === undefined
+function tooManyRequestsProblem(request: IncomingMessage): Problem {
+  return headerValue(request, "idempotency-key") === undefined
     ? tooManyRequests.withoutKey
     : tooManyRequests.withKey;
 }
@@ -183,7 +183,7 @@ function trackPartialBody({ request, metrics }: NodeHttpContext): (length: numbe
     bodies.partialBytes += length - (held ?? 0);
     held = length;
     if (bodies.partialBytes <= httpLimits.partialBodyBytes) return undefined;
-    return busyProblem(request);
+    return tooManyRequestsProblem(request);
   };
   return hold;
 }
@@ -208,7 +208,7 @@ export function appendBytes(bytes: Buffer, length: number, chunk: Buffer): Buffe
 export function parseJson(bytes: Buffer): { readonly body: unknown } | Problem {
   if (
     bytes.length > httpLimits.nestingUncheckedBytes &&
-    new JsonNesting(httpLimits.nesting).exceedsLimit(bytes)
+    new JsonNestingChecker(httpLimits.nesting).exceedsLimit(bytes)
   ) {
     return bodyTooDeep;
   }

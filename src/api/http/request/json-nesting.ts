@@ -13,23 +13,23 @@ const closingBrace = 0x7d;
 const comma = 0x2c;
 
 /** The nesting depth of the orders in a batch's body, `{"orders":[…]}`. */
-const memberDepth = 2;
+const batchOrderDepth = 2;
 
 /** Checks the nesting depth of one JSON text, which may arrive in pieces. */
-export class JsonNesting {
+export class JsonNestingChecker {
   /**
    * The byte offset of the last comma seen between two orders of a batch, where the list can be split. 0 if there was
    * none yet.
    */
   lastMemberComma = 0;
-  readonly #limit: number;
+  readonly #maxDepth: number;
   #depth = 0;
-  #inText = false;
+  #isInString = false;
   /** The offset up to which the text was scanned. An escaped character is skipped even if it has not arrived yet. */
-  #read = 0;
+  #scannedBytes = 0;
 
   constructor(limit: number) {
-    this.#limit = limit;
+    this.#maxDepth = limit;
   }
 
   /**
@@ -38,9 +38,9 @@ export class JsonNesting {
    */
   exceedsLimit(bytes: Uint8Array): boolean {
     let depth = this.#depth;
-    let inText = this.#inText;
-    let i = this.#read;
-    for (; i < bytes.length && depth <= this.#limit; i++) {
+    let inText = this.#isInString;
+    let i = this.#scannedBytes;
+    for (; i < bytes.length && depth <= this.#maxDepth; i++) {
       const byte = bytes[i] as number;
       if (inText) {
         if (byte === backslash) i++;
@@ -51,13 +51,13 @@ export class JsonNesting {
         depth++;
       } else if ((byte | braceBit) === closingBrace) {
         depth--;
-      } else if (byte === comma && depth === memberDepth) {
+      } else if (byte === comma && depth === batchOrderDepth) {
         this.lastMemberComma = i;
       }
     }
     this.#depth = depth;
-    this.#inText = inText;
-    this.#read = i;
-    return depth > this.#limit;
+    this.#isInString = inText;
+    this.#scannedBytes = i;
+    return depth > this.#maxDepth;
   }
 }

@@ -3,7 +3,7 @@
  * milliseconds, and its orders take memory until they are answered. The other bodies wait as raw bytes.
  */
 
-const limits = {
+const queueLimits = {
   /** Maximum number of bodies that are parsed but not yet answered. */
   active: 1,
   /** Maximum number of bodies that wait to be parsed. */
@@ -18,7 +18,7 @@ export interface LargeBody {
 }
 
 export class LargeBodyQueue {
-  #active = 0;
+  #activeCount = 0;
   readonly #waiting: LargeBody[] = [];
 
   /** The bodies that are waiting to be parsed, oldest first. */
@@ -31,24 +31,24 @@ export class LargeBodyQueue {
    * resolved. Returns false, and never calls `read`, if too many bodies wait already.
    */
   enqueue(body: LargeBody): boolean {
-    if (this.#waiting.length >= limits.waiting) return false;
+    if (this.#waiting.length >= queueLimits.waiting) return false;
     this.#waiting.push(body);
-    this.#next();
+    this.#startNextBody();
     return true;
   }
 
-  #next(): void {
-    if (this.#active >= limits.active) return;
+  #startNextBody(): void {
+    if (this.#activeCount >= queueLimits.active) return;
     const body = this.#waiting.shift();
     if (body === undefined) return;
-    this.#active++;
-    void this.#readNow(body);
+    this.#activeCount++;
+    void this.#handleBody(body);
   }
 
-  async #readNow({ read }: LargeBody): Promise<void> {
+  async #handleBody({ read }: LargeBody): Promise<void> {
     await read();
-    this.#active--;
+    this.#activeCount--;
     // Yield to the event loop, so that requests that arrived meanwhile are handled before the next large body.
-    setImmediate(() => this.#next());
+    setImmediate(() => this.#startNextBody());
   }
 }

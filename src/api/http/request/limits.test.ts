@@ -14,9 +14,9 @@ const { readDeadlineMs, deadlineMs } = orderTimes;
 /**
  * The size of the largest read request: a query for a page of orders, with three strings of maximum length in UTF-8.
  */
-const requestBytesMax = 3 * 4 * nameCodePoints + 64;
+const readRequestBytesMax = 3 * 4 * nameCodePoints + 64;
 
-const relations: Readonly<Record<string, boolean>> = {
+const limitInvariants: Readonly<Record<string, boolean>> = {
   "the largest batch does not exceed the limit on orders in flight":
     outboxLimits.pendingOrders >= ordersPerBatch,
   "a full frame of commands plus the largest body fits the protocol's frame limit":
@@ -24,7 +24,7 @@ const relations: Readonly<Record<string, boolean>> = {
   "all orders in flight fit a connection's send queue, so they can be resent at once":
     outboxLimits.pendingBytes < wireLimits.queuedBytes,
   "a full frame of read requests takes at most 1 MiB":
-    queryLimits.requestsPerFrame * requestBytesMax <= 1024 * 1024,
+    queryLimits.requestsPerFrame * readRequestBytesMax <= 1024 * 1024,
   "an order lookup under a lease has time to switch away from a slow replica": slowAfterMs < leasedOrderMs,
   "an order lookup that fails under a lease has time left to ask the leader": leasedOrderMs < currentOrderMs,
   "an order lookup without a leader has time left to ask several replicas for stale data":
@@ -42,4 +42,4 @@ const relations: Readonly<Record<string, boolean>> = {
   "an order's deadline is shorter than the HTTP request timeout": deadlineMs < httpLimits.requestTimeoutMs,
 };
 
-for (const [relation, holds] of Object.entries(relations)) test(relation, () => assert.ok(holds));
+for (const [relation, holds] of Object.entries(limitInvariants)) test(relation, () => assert.ok(holds));

@@ -111,7 +111,7 @@ export const listLimits = {
 } as const;
 
 /** Limits on requests for the change feed. */
-export const changeLimits = {
+export const changeFeedLimits = {
   /** Maximum number of concurrent change feed requests, most of which are long polls. Further ones get a 503. */
   concurrent: 200,
   /** The longest time that a reader may wait for changes. */
@@ -266,7 +266,7 @@ export const httpLimits = {
   nesting: 32,
 } as const;
 
-export const clockTimes = {
+export const frontendTimes = {
   /** The interval of the front-end's only timer, which checks all deadlines. */
   tickMs: 10,
   /** The timer's interval while no request is in progress. */

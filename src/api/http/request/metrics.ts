@@ -66,7 +66,11 @@ export function createMetrics(counters: readonly ChangeCounter[], reasons: reado
   };
 }
 
-export function countDuration({ durations }: Metrics, route: MeteredRoute | undefined, ms: number): void {
+export function recordReplyDuration(
+  { durations }: Metrics,
+  route: MeteredRoute | undefined,
+  ms: number,
+): void {
   let histogram = durations.get(route);
   if (histogram === undefined) {
     histogram = new DurationHistogram();
@@ -75,7 +79,7 @@ export function countDuration({ durations }: Metrics, route: MeteredRoute | unde
   histogram.add(ms);
 }
 
-export function countsOf({ changes }: Metrics, counter: ChangeCounter): ChangeCounts {
+export function getChangeCounts({ changes }: Metrics, counter: ChangeCounter): ChangeCounts {
   return present(changes.get(counter), "the counts of a route's metric");
 }
 

@@ -3,9 +3,9 @@
  * `{"error":{"code":…,"reason":…,"message":…}}`, with further fields for some reasons.
  */
 import * as v from "valibot";
-import { invisibleCharacter } from "../../../market/values/invisible-characters.ts";
+import { findInvisibleCharacter } from "../../../market/values/invisible-characters.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
-import { hasRules } from "./has-rules.ts";
+import { hasRulesVersion } from "./has-rules.ts";
 
 export const commonErrorKinds = {
   malformed: { status: 400, meaning: "The request is not valid. `message` says what to change." },
@@ -81,17 +81,17 @@ export interface Problem {
   readonly reason: string;
   readonly message: string;
   /** Further fields of the error, such as the available quantity. */
-  readonly facts?: Facts;
+  readonly facts?: ErrorFields;
   /** Header names and values, alternating in a flat list. */
   readonly headers?: readonly string[];
 }
 
-export type Facts = Readonly<Record<string, string | number | readonly object[]>>;
+export type ErrorFields = Readonly<Record<string, string | number | readonly object[]>>;
 
 export function problem(
   kind: Reason | Pick<ErrorKind, "reason" | "status">,
   message: string,
-  facts?: Facts,
+  facts?: ErrorFields,
 ): Problem {
   const { reason, status } =
     typeof kind === "string" ? { reason: kind, status: commonErrorKinds[kind].status } : kind;
@@ -107,7 +107,7 @@ export function malformed(message: string): Problem {
  * order has several.
  */
 export function itemNotFound(item: string, line?: number): Problem {
-  const hidden = invisibleCharacter(item);
+  const hidden = findInvisibleCharacter(item);
   const why = hidden === undefined ? "" : ` That name has the invisible character ${hidden}: try without it.`;
   const message = `There is no item ${JSON.stringify(item)}.${why}`;
   return problem("item-not-found", message, line === undefined ? { item } : { item, line });
@@ -145,13 +145,13 @@ export function describeValue(value: unknown): string {
  * Two wordings of an error for a write request that was certainly not executed. A client that sent an idempotency key
  * needs its own wording: it may have made an earlier attempt, which may have taken effect.
  */
-interface Unavailable {
+interface NotExecutedProblems {
   /** The error for a client that sent no idempotency key. */
   readonly withoutKey: Problem;
   readonly withKey: Problem;
 }
 
-function unavailable(why: string, reason: Reason = "unavailable"): Unavailable {
+function notExecutedProblems(why: string, reason: Reason = "unavailable"): NotExecutedProblems {
   const retry =
     "This attempt changed nothing. If an earlier one ended without an answer, its outcome is still unknown; retry with the same Idempotency-Key to find out.";
   return {
@@ -160,16 +160,16 @@ function unavailable(why: string, reason: Reason = "unavailable"): Unavailable {
   };
 }
 
-export const tooManyRequests = unavailable("Too many requests are under way.", "too-many-requests");
-export const noLeader = unavailable("The order replicas have no leader at the moment.");
-export const notSubmitted = unavailable(
+export const tooManyRequests = notExecutedProblems("Too many requests are under way.", "too-many-requests");
+export const noLeader = notExecutedProblems("The order replicas have no leader at the moment.");
+export const notSubmitted = notExecutedProblems(
   "The request could not be sent to the leading order replica in time.",
 );
-export const rulesChanged = unavailable(
+export const rulesChanged = notExecutedProblems(
   "The market was upgraded to a new rules version while this request was in progress.",
 );
 export const internalError = problem("internal", "The front-end failed; see its log.");
-export const changeFailed = problem(
+export const internalErrorAfterSubmit = problem(
   "internal",
   "The front-end failed; see its log. The request may have been executed. Retry with this reply's Idempotency-Key to find out.",
 );
@@ -211,7 +211,7 @@ export function positionLost(position: number): Problem {
 }
 
 /** The error for a feed reader whose position was lost in a restore. `next` is the last earlier position that still exists. */
-export function changesLost(position: number, next: number): Problem {
+export function feedPositionLost(position: number, next: number): Problem {
   return problem(
     "position-lost",
     `Position ${position} is lost: the market was restored from a backup that ends at position ${next}. The changes that you have read after that are undone. Continue with after=${next}.`,
@@ -240,12 +240,12 @@ export const sessionLost = problem(
  * Returns the error to send if the market has not adopted this rules version, or if its version is not known yet. Older
  * replicas could not decode the commands and queries of newer versions.
  */
-export function unsupported(
+export function rulesVersionProblem(
   rules: RulesNotice | undefined,
   version: number,
   what = "this request",
 ): Problem | undefined {
-  if (hasRules(rules, version)) return undefined;
+  if (hasRulesVersion(rules, version)) return undefined;
   if (rules === undefined) return stillStartingProblem;
   const message = `The market does not support ${what} yet. It will when all of its processes run this version. Nothing happened; try again then.`;
   return problem("unavailable", message);

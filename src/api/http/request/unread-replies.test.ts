@@ -10,18 +10,18 @@ import { createMetrics, type Metrics } from "./metrics.ts";
 const replyBytes = httpLimits.unreadReplyBytes / 4;
 
 /** Sends a request, and resolves once the reply's headers arrive. The reply's body is left unread. */
-function ask(port: number, method: string): Promise<IncomingMessage> {
+function requestWithoutReading(port: number, method: string): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     get({ port, host: "127.0.0.1", method, agent: false }, resolve).on("error", reject);
   });
 }
 
-interface Served {
+interface TestServer {
   readonly port: number;
   readonly replies: Metrics["replies"];
 }
 
-async function serve(t: TestContext, answer: (http: NodeHttpContext) => void): Promise<Served> {
+async function startServer(t: TestContext, answer: (http: NodeHttpContext) => void): Promise<TestServer> {
   const metrics = createMetrics([], []);
   const host = { metrics, now: () => performance.now() };
   const server = createServer((request, response) => answer(new NodeHttpContext(request, response, host)));
@@ -35,20 +35,20 @@ async function serve(t: TestContext, answer: (http: NodeHttpContext) => void): P
 
 test("once unread replies reach their memory limit, reads are refused but writes are still answered", async (t) => {
   const body = "x".repeat(replyBytes);
-  const { port, replies } = await serve(t, (http) => respond(http, 200, body));
+  const { port, replies } = await startServer(t, (http) => respond(http, 200, body));
 
-  const unread = await Promise.all([1, 2, 3, 4].map(() => ask(port, "GET")));
+  const unread = await Promise.all([1, 2, 3, 4].map(() => requestWithoutReading(port, "GET")));
   for (const { statusCode } of unread) assert.equal(statusCode, 200);
-  const refused = await ask(port, "GET");
+  const refused = await requestWithoutReading(port, "GET");
   assert.equal(refused.statusCode, 503);
   assert.equal(refused.headers["retry-after"], "1");
-  const changed = await ask(port, "POST");
+  const changed = await requestWithoutReading(port, "POST");
   assert.equal(changed.statusCode, 200);
   assert.equal(replies.unreadBytes, 5 * replyBytes);
 
   for (const reply of [...unread, changed]) reply.destroy();
   await until("all to be forgotten", () => replies.unreadBytes === 0);
-  const read = await ask(port, "GET");
+  const read = await requestWithoutReading(port, "GET");
   assert.equal(read.statusCode, 200);
   read.resume();
   await until("the reply to be read", () => replies.unreadBytes === 0);
@@ -56,7 +56,7 @@ test("once unread replies reach their memory limit, reads are refused but writes
 
 test("a large reply to a client that has already disconnected does not count as unread", async (t) => {
   const asked = Promise.withResolvers<NodeHttpContext>();
-  const { port, replies } = await serve(t, asked.resolve);
+  const { port, replies } = await startServer(t, asked.resolve);
   const client = connect(port, "127.0.0.1");
   client.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
   const http = await asked.promise;
@@ -70,7 +70,7 @@ test("a client that pipelines many requests and reads no replies cannot use up t
   const asks = 40;
   const body = "x".repeat(httpLimits.unreadReplyBytes / asks);
   let answered = 0;
-  const { port, replies } = await serve(t, (http) => {
+  const { port, replies } = await startServer(t, (http) => {
     respond(http, 200, body);
     answered++;
   });
@@ -78,7 +78,7 @@ test("a client that pipelines many requests and reads no replies cannot use up t
   client.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".repeat(asks));
   await until("all to be answered", () => answered === asks);
   assert.ok(replies.unreadBytes > 0 && replies.unreadBytes <= httpLimits.unreadConnectionBytes);
-  const other = await ask(port, "GET");
+  const other = await requestWithoutReading(port, "GET");
   assert.equal(other.statusCode, 200);
   other.destroy();
   client.destroy();
@@ -88,7 +88,7 @@ test("a client that pipelines many requests and reads no replies cannot use up t
 test("a reply that is sent in parts counts towards the memory limit for unread replies until its client disconnects, even while queued", async (t) => {
   let ended = 0;
   const parts = [Buffer.alloc(replyBytes / 2), Buffer.alloc(replyBytes / 2)];
-  const { port, replies } = await serve(t, (http) => {
+  const { port, replies } = await startServer(t, (http) => {
     void respondInParts(http, 200, parts, []).then(() => ended++);
   });
   const client = connect(port, "127.0.0.1").pause();

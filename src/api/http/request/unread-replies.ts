@@ -21,15 +21,15 @@ export const tooManyUnreadReplies = problem(
 
 /** Replies that the client of one connection has not read yet. */
 class UnreadReplies {
-  readonly #replies: Metrics["replies"];
-  readonly #held = new Map<ServerResponse, number>();
+  readonly #totals: Metrics["replies"];
+  readonly #bytesByResponse = new Map<ServerResponse, number>();
   #bytes = 0;
 
   constructor(socket: Socket, replies: Metrics["replies"]) {
-    this.#replies = replies;
+    this.#totals = replies;
     // Node 24.9 reports a closed connection only to the reply that is being written.
     socket.once("close", () => {
-      for (const response of this.#held.keys()) this.#release(response);
+      for (const response of this.#bytesByResponse.keys()) this.#release(response);
     });
   }
 
@@ -37,24 +37,24 @@ class UnreadReplies {
     return this.#bytes;
   }
 
-  hold(response: ServerResponse, bytes: number): void {
-    this.#held.set(response, bytes);
-    this.#count(bytes);
+  track(response: ServerResponse, bytes: number): void {
+    this.#bytesByResponse.set(response, bytes);
+    this.#addUnreadBytes(bytes);
     response.once("close", () => this.#release(response));
   }
 
   #release(response: ServerResponse): void {
-    const bytes = this.#held.get(response);
-    if (bytes !== undefined && this.#held.delete(response)) this.#count(-bytes);
+    const bytes = this.#bytesByResponse.get(response);
+    if (bytes !== undefined && this.#bytesByResponse.delete(response)) this.#addUnreadBytes(-bytes);
   }
 
-  #count(bytes: number): void {
+  #addUnreadBytes(bytes: number): void {
     this.#bytes += bytes;
-    this.#replies.unreadBytes += bytes;
+    this.#totals.unreadBytes += bytes;
   }
 }
 
-const connections = new WeakMap<Socket, UnreadReplies>();
+const unreadRepliesBySocket = new WeakMap<Socket, UnreadReplies>();
 
 /** Whether the connection is closed, so that no reply can reach the client any more. */
 export function isDisconnected({ request, response }: RequestAndResponse): boolean {
@@ -73,13 +73,13 @@ export function admitReply(http: RequestAndResponse & { readonly metrics: Metric
   // A reply to a disconnected client is not counted: nothing is sent, and no event would ever release its bytes.
   if (bytes < least || isDisconnected(http)) return true;
   const { socket } = request;
-  const unread = connections.get(socket) ?? new UnreadReplies(socket, replies);
-  connections.set(socket, unread);
+  const unread = unreadRepliesBySocket.get(socket) ?? new UnreadReplies(socket, replies);
+  unreadRepliesBySocket.set(socket, unread);
   if (request.method === "GET") {
     if (replies.unreadBytes + bytes > httpLimits.unreadReplyBytes) return false;
     if (unread.bytes > 0 && unread.bytes + bytes > httpLimits.unreadConnectionBytes) return false;
   }
-  unread.hold(response, bytes);
+  unread.track(response, bytes);
   // Node restores the connection's usual timeout for its next request.
   response.setTimeout(httpLimits.unreadReplyMs);
   return true;

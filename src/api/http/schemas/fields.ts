@@ -35,19 +35,19 @@ function readText(value: unknown): string | Invalid {
  * The JSON Schema of a text field, which forbids control characters. Unpaired surrogates are refused too, but a pattern
  * cannot express that.
  */
-const textJson = {
+const textJsonSchema = {
   type: "string",
   minLength: 1,
   maxLength: textLengthMax,
   pattern: "^[^\\u0000-\\u001f\\u007f-\\u009f]*$",
 } as const;
 
-function textSchemaWith(
+function createTextSchema(
   json: Fields,
   prepare: (value: unknown) => unknown,
   problemOf: (text: string) => string | undefined,
 ): Reader<string> {
-  return field({ ...textJson, ...json }, (value) => {
+  return field({ ...textJsonSchema, ...json }, (value) => {
     const prepared = prepare(value);
     const read = prepared instanceof Invalid ? prepared : readText(prepared);
     const wrong = typeof read === "string" ? problemOf(read) : undefined;
@@ -55,12 +55,12 @@ function textSchemaWith(
   });
 }
 
-const cleanedText = (value: unknown): unknown => (typeof value === "string" ? cleanName(value) : value);
+const cleanIfString = (value: unknown): unknown => (typeof value === "string" ? cleanName(value) : value);
 
-export const text = field(textJson, readText);
+export const text = field(textJsonSchema, readText);
 
 /** An item's sku, as printed on the goods. */
-export const sku = textSchemaWith(
+export const sku = createTextSchema(
   { maxLength: requestLimits.skuCodePoints },
   (value) =>
     typeof value === "number"
@@ -70,9 +70,9 @@ export const sku = textSchemaWith(
 );
 
 /** The schema of a string that will be stored. Surplus white space is removed, and the rest must not be empty. */
-export const newText = textSchemaWith(
+export const newText = createTextSchema(
   { not: { type: "string", pattern: "^\\s*$" } },
-  cleanedText,
+  cleanIfString,
   newTextProblem,
 );
 
@@ -80,9 +80,9 @@ export const newText = textSchemaWith(
  * The schema of an item name that will be stored. It is cleaned like `newText`, must be usable in a URL, and must not
  * look like an id.
  */
-export const newName = textSchemaWith(
+export const newName = createTextSchema(
   { not: { pattern: "^\\s*([0-9]*|\\.{1,2})\\s*$" } },
-  cleanedText,
+  cleanIfString,
   (name) => newTextProblem(name) ?? nameProblem(name) ?? newNameProblem(name),
 );
 

@@ -3,11 +3,11 @@ import { time } from "./fields.ts";
 import { type Reader, readValue } from "./reader.ts";
 
 /** Turns a schema into a function that returns the parsed value or the validation problem. */
-export const readerOf =
+export const createParser =
   <T>(schema: Reader<T>) =>
   (value: unknown): T | Problem => {
     const read = readValue(schema, value);
     return "status" in read ? read : read.value;
   };
 
-export const isTime = (text: string): boolean => "value" in readValue(time, text);
+export const isValidTime = (text: string): boolean => "value" in readValue(time, text);

@@ -52,23 +52,23 @@ export function missingField(name: string, schema: v.GenericSchema): Invalid {
   });
 }
 
-type Read<T> = (value: unknown) => T | Invalid;
+type ReadFunction<T> = (value: unknown) => T | Invalid;
 
 /**
  * The read function of each schema made by `field`. Enclosing schemas call it directly, because Valibot's pipes would
  * add 5 % to the processor time of each order in a batch.
  */
-const readFunctions = new WeakMap<object, Read<unknown>>();
+const readFunctions = new WeakMap<object, ReadFunction<unknown>>();
 
 /** Wraps a member's validation error so that its path starts at the enclosing object or list. */
 const nestedProblem = (key: string | number, { explain }: Invalid): Invalid =>
   new Invalid((path) => explain(typeof key === "number" ? `${path}[${key}]` : fieldPath(path, key)));
 
-const firstIssue = { abortEarly: true } as const;
+const stopAtFirstIssue = { abortEarly: true } as const;
 
-function readFunctionOf<T>(schema: v.GenericSchema<unknown, T>): Read<T> {
+function getReadFunction<T>(schema: v.GenericSchema<unknown, T>): ReadFunction<T> {
   const byValibot = (value: unknown): T | Invalid => {
-    const read = v.safeParse(schema, value, firstIssue);
+    const read = v.safeParse(schema, value, stopAtFirstIssue);
     if (read.success) return read.output;
     const [{ path = [], input, message }] = read.issues;
     const problem = input instanceof Invalid ? input : invalid(message);
@@ -76,14 +76,14 @@ function readFunctionOf<T>(schema: v.GenericSchema<unknown, T>): Read<T> {
       .map(({ key }) => key as string | number)
       .reduceRight((inner, key) => nestedProblem(key, inner), problem);
   };
-  return (readFunctions.get(schema) as Read<T> | undefined) ?? byValibot;
+  return (readFunctions.get(schema) as ReadFunction<T> | undefined) ?? byValibot;
 }
 
 /**
  * Makes a schema from the validation function `read`. `json` is the JSON Schema of what `read` accepts, and may contain
  * other schemas of this module.
  */
-export function field<T>(json: Fields, read: Read<T>): Reader<T> {
+export function field<T>(json: Fields, read: ReadFunction<T>): Reader<T> {
   const step = v.rawTransform<unknown, T>(({ dataset, addIssue, NEVER }) => {
     const output = read(dataset.value);
     if (!(output instanceof Invalid)) return output;
@@ -100,7 +100,7 @@ export function field<T>(json: Fields, read: Read<T>): Reader<T> {
  * example for a valid combination of fields.
  */
 export function convert<T, U>(schema: Reader<T>, read: (value: T) => U | Invalid): Reader<U> {
-  const readFirst = readFunctionOf(schema);
+  const readFirst = getReadFunction(schema);
   return field({ extends: schema }, (value) => {
     const first = readFirst(value);
     return first instanceof Invalid ? first : read(first);
@@ -120,7 +120,7 @@ export function annotate<T>(schema: Reader<T>, json: Fields): Reader<T> {
  * the same values.
  */
 export function publishAs<T>(schema: Reader<T>, json: Fields): Reader<T> {
-  return field(json, readFunctionOf(schema));
+  return field(json, getReadFunction(schema));
 }
 
 export const describe = <T>(description: string, schema: Reader<T>): Reader<T> =>
@@ -141,7 +141,7 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
     return {
       name,
       bit: 1 << i,
-      read: readFunctionOf((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader),
+      read: getReadFunction((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader),
     };
   });
   return field({ extends: v.strictObject(entries) }, (value) => {
@@ -177,7 +177,7 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
  * length is checked before any element.
  */
 export function list<T>(what: string, member: Reader<T>, max: number, min = 1): Reader<readonly T[]> {
-  const read = readFunctionOf(member);
+  const read = getReadFunction(member);
   return field({ type: "array", minItems: min, maxItems: max, items: member }, (value) => {
     if (!Array.isArray(value) || value.length < min || value.length > max) {
       const got = Array.isArray(value) ? `${value.length} ${what}` : describeValue(value);
@@ -199,6 +199,6 @@ export function readValue<T>(
   value: unknown,
   name = "",
 ): { readonly value: T } | Problem {
-  const read = readFunctionOf(schema)(value);
+  const read = getReadFunction(schema)(value);
   return read instanceof Invalid ? malformed(read.explain(name)) : { value: read };
 }

@@ -50,19 +50,19 @@ function decodeComponent(text: string): string | undefined {
   }
 }
 
-const malformedEscape = (place: string, text: string): Problem =>
+const malformedEscapeProblem = (place: string, text: string): Problem =>
   malformed(`the ${place} has a malformed %-escape in ${describeValue(text)}; escape a percent sign as %25`);
 
 /** Percent-decodes one path segment. Returns an error if it has a malformed escape. */
-export function readSegment(text: string): string | Problem {
-  return (text.includes("%") ? decodeComponent(text) : text) ?? malformedEscape("path", text);
+export function decodePathSegment(text: string): string | Problem {
+  return (text.includes("%") ? decodeComponent(text) : text) ?? malformedEscapeProblem("path", text);
 }
 
 /**
  * Returns a function that parses and validates a query string. All parameters are optional. Only those declared with
  * `repeatedParameter` may be given several times.
  */
-export function queryReader<E extends Entries>(
+export function createQueryParser<E extends Entries>(
   entries: E,
 ): (text: string) => { readonly value: ValuesOf<E> } | Problem {
   const schema = v.object(entries);
@@ -76,7 +76,7 @@ export function queryReader<E extends Entries>(
       const split = part.indexOf("=");
       const name = decodeComponent(split === -1 ? part : part.slice(0, split));
       const value = decodeComponent((split === -1 ? "" : part.slice(split + 1)).replaceAll("+", "%20"));
-      if (name === undefined || value === undefined) return malformedEscape("query string", part);
+      if (name === undefined || value === undefined) return malformedEscapeProblem("query string", part);
       const entry = known.get(name);
       if (entry === undefined)
         return malformed(

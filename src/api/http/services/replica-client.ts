@@ -30,7 +30,7 @@ export type ReadResult =
 export type Recipient = "leader" | "replica" | "catalog" | "list" | number;
 
 /** Receives the result of a query. `fromCatalog` is true if a catalog answered, and false if a replica did. */
-export type OnAnswer = (found: ReadResult, fromCatalog: boolean) => void;
+export type QueryCallback = (found: ReadResult, fromCatalog: boolean) => void;
 
 export type Outcome =
   | { readonly kind: "reply"; readonly reply: Uint8Array }
@@ -50,7 +50,7 @@ export interface SubmissionResult {
   readonly pending: { readonly maybeExecuted: boolean };
 }
 
-export type OnSettled = (result: SubmissionResult, nowMs: number) => void;
+export type SubmissionCallback = (result: SubmissionResult, nowMs: number) => void;
 
 /** The front-end's client for the order replicas. It finds the leader, and resends requests after a failover. */
 export interface ReplicaClient {
@@ -97,14 +97,20 @@ export interface ReplicaClient {
   submit(
     nowMs: number,
     command: Uint8Array,
-    settled: OnSettled,
+    settled: SubmissionCallback,
     toClaim?: readonly ItemReference[],
     trace?: TracedRequest,
   ): void;
   /** Sends a query. `onAnswer` is called exactly once: with rows, or with a failure by the deadline. */
-  ask(query: Query, freshness: Freshness, recipient: Recipient, deadlineMs: number, onAnswer: OnAnswer): void;
+  ask(
+    query: Query,
+    freshness: Freshness,
+    recipient: Recipient,
+    deadlineMs: number,
+    onAnswer: QueryCallback,
+  ): void;
   /** Sends an expensive query, with the same contract as `ask`. Catalogs and followers are preferred to the leader. */
-  askList(query: ListQuery, freshness: Freshness, deadlineMs: number, onAnswer: OnAnswer): void;
+  askList(query: ListQuery, freshness: Freshness, deadlineMs: number, onAnswer: QueryCallback): void;
   /** Schedules the sending of queued messages. Several calls share one flush. */
   requestFlush(): void;
 }

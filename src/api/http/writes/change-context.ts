@@ -6,7 +6,7 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import type { Metrics } from "../request/metrics.ts";
-import type { Facts } from "../request/problem.ts";
+import type { ErrorFields } from "../request/problem.ts";
 import type { Entries } from "../schemas/reader.ts";
 import type { BatchScheduler } from "../services/batch-scheduler.ts";
 import type { ReplicaClient } from "../services/replica-client.ts";
@@ -22,7 +22,7 @@ export interface RefusalView<R> {
   /** The schemas of the error's further fields. Their values are the refusal's fields of the same names. */
   readonly facts?: Entries;
   /** Computes the values of the error's further fields (`facts`), instead of copying them from the refusal. */
-  values?(refusal: R): Readonly<Record<string, Facts[string] | undefined>>;
+  values?(refusal: R): Readonly<Record<string, ErrorFields[string] | undefined>>;
   /** Returns header names and values, alternating in a flat list. */
   headers?(refusal: R): readonly string[];
   /** Set if the refusal is permanent: no later change of the market can reverse it. */

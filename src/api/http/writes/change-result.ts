@@ -25,20 +25,20 @@ import {
 } from "../request/problem.ts";
 import type { SubmissionResult } from "../services/replica-client.ts";
 import type { ChangeContext, RefusalView, ReplyView, ViewContext } from "./change-context.ts";
-import { keyReused, type RequestIdentity } from "./request-identity.ts";
+import { idempotencyKeyReused, type RequestIdentity } from "./request-identity.ts";
 
-const keyExpired = problem(
+const idempotencyKeyExpired = problem(
   "idempotency-key-expired",
   "This Idempotency-Key is too old: it is no longer known whether its request was executed. Check whether the order exists before you retry with a new key.",
 );
 
-const scratch = new ByteWriter(16 * 1024);
+const commandWriter = new ByteWriter(16 * 1024);
 
 /** Encodes a command into a new buffer of exactly the encoded size. */
-export function encode(command: Command): Uint8Array {
-  scratch.reset();
-  schema.command.write(scratch, command);
-  return scratch.copy();
+export function encodeCommand(command: Command): Uint8Array {
+  commandWriter.reset();
+  schema.command.write(commandWriter, command);
+  return commandWriter.copy();
 }
 
 /** The log position of a write request and whether it succeeded, without the reply's content. */
@@ -67,13 +67,13 @@ function failedResult(problem: Problem): ChangeResult {
   return { kind: "problem", problem, replayed: false };
 }
 
-function viewOf({ views }: ViewContext, { reason }: Refusal): RefusalView<Refusal> {
+function getRefusalView({ views }: ViewContext, { reason }: Refusal): RefusalView<Refusal> {
   return present(views.refusals[reason], "the view of a refusal") as RefusalView<Refusal>;
 }
 
 /** Converts a refusal to the error that the client receives. */
-export function explainRefusal(context: ViewContext, refusal: Refusal): Problem {
-  const { status, message, facts, values, headers } = viewOf(context, refusal);
+export function refusalToProblem(context: ViewContext, refusal: Refusal): Problem {
+  const { status, message, facts, values, headers } = getRefusalView(context, refusal);
   const text = typeof message === "string" ? message : message(refusal, context);
   const all: Readonly<Record<string, unknown>> = values?.(refusal) ?? refusal;
   const given = Object.keys(facts ?? {}).flatMap((name) =>
@@ -83,7 +83,7 @@ export function explainRefusal(context: ViewContext, refusal: Refusal): Problem 
   return headers === undefined ? explained : { ...explained, headers: headers(refusal) };
 }
 
-function replyView({ views }: ViewContext, { kind }: Decision): ReplyView<Decision> | undefined {
+function getReplyView({ views }: ViewContext, { kind }: Decision): ReplyView<Decision> | undefined {
   return views.replies[kind] as ReplyView<Decision> | undefined;
 }
 
@@ -92,16 +92,20 @@ export function renderResult(
   context: ViewContext,
   { reply }: Extract<ChangeResult, { kind: "done" }>,
 ): string {
-  return `{"data":${present(replyView(context, reply), "the view of a reply").show(reply, context)}}`;
+  return `{"data":${present(getReplyView(context, reply), "the view of a reply").show(reply, context)}}`;
 }
 
 /**
  * Builds the error for a refused command. If the client chose its own idempotency key, the message adds that this key
  * will always return this refusal. With a key that the front-end issued, the message is unchanged.
  */
-function refusalProblem(context: ChangeContext, { keyChosen }: RequestIdentity, refusal: Refusal): Problem {
-  const problem = explainRefusal(context, refusal);
-  if (keyChosen !== true || viewOf(context, refusal).isFinal) return problem;
+function refusalProblemWithKeyAdvice(
+  context: ChangeContext,
+  { keyChosen }: RequestIdentity,
+  refusal: Refusal,
+): Problem {
+  const problem = refusalToProblem(context, refusal);
+  if (keyChosen !== true || getRefusalView(context, refusal).isFinal) return problem;
   const message = `${problem.message} To try again, use a new Idempotency-Key: this one keeps this answer.`;
   return { ...problem, message };
 }
@@ -120,7 +124,7 @@ export function determineResult(
   const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
   if (reply?.kind === "replayed") {
     const { position } = reply.answer;
-    const earlier = earlierOrder(context, reply.answer.outcome) ?? reply.answer.outcome;
+    const earlier = findReferencedOrder(context, reply.answer.outcome) ?? reply.answer.outcome;
     // Read at or after the position of the repeated request, so that customer data that was erased before it stays
     // hidden.
     const freshness = { kind: "at-least", position: reply.position } as const;
@@ -129,28 +133,28 @@ export function determineResult(
       then(
         whole === undefined
           ? failedResult(outcomeUnknown)
-          : { ...resultOf(context, identity, whole), position, replayed: true },
+          : { ...replyToResult(context, identity, whole), position, replayed: true },
       );
     if (earlier.kind !== "reply")
       return fetchOrder(context, earlier, position, freshness, showsCurrentOrder, repeat);
-    const view = replyView(context, earlier.reply);
+    const view = getReplyView(context, earlier.reply);
     if (view?.complete === undefined) repeat(earlier.reply);
     else view.complete(earlier.reply, context, freshness, repeat);
   } else if (reply?.kind === "too-old")
     then(tooOldResult(context, identity, reply.position, pending.maybeExecuted));
   else if (reply?.kind === "refused" && schema.isTransient(reply)) {
     // A transient refusal says nothing about an earlier attempt, and a retry with the same idempotency key may succeed.
-    then(failedResult(pending.maybeExecuted ? outcomeUnknown : explainRefusal(context, reply.refusal)));
+    then(failedResult(pending.maybeExecuted ? outcomeUnknown : refusalToProblem(context, reply.refusal)));
   } else if (reply !== undefined) {
     const { position } = reply;
-    const order = earlierOrder(context, { kind: "reply", reply });
-    if (order === undefined) then(resultOf(context, identity, reply));
+    const order = findReferencedOrder(context, { kind: "reply", reply });
+    if (order === undefined) then(replyToResult(context, identity, reply));
     else
       fetchOrder(context, order, position, { kind: "at-least", position }, showsCurrentOrder, (placed) =>
         then(
           placed === undefined
             ? failedResult(outcomeUnknown)
-            : { ...resultOf(context, identity, placed), isEarlier: true },
+            : { ...replyToResult(context, identity, placed), isEarlier: true },
         ),
       );
   } else if (outcome.kind === "failed" && outcome.code === "unavailable")
@@ -158,7 +162,7 @@ export function determineResult(
   else then(failedResult(outcomeUnknown));
 }
 
-function earlierOrder(
+function findReferencedOrder(
   { views }: ViewContext,
   outcome: Outcome,
 ): Exclude<Outcome, { readonly kind: "reply" }> | undefined {
@@ -167,15 +171,16 @@ function earlierOrder(
   return view && "order" in view ? { kind: "order", number: view.order(outcome.reply as never) } : undefined;
 }
 
-function resultOf(
+function replyToResult(
   context: ChangeContext,
   identity: RequestIdentity,
   reply: Exclude<Reply, { readonly kind: "replayed" | "too-old" }>,
 ): ChangeResult {
   const { position } = reply;
-  if (reply.kind === "key-reused") return { kind: "problem", problem: keyReused, position, replayed: false };
+  if (reply.kind === "key-reused")
+    return { kind: "problem", problem: idempotencyKeyReused, position, replayed: false };
   if (reply.kind === "refused") {
-    const problem = refusalProblem(context, identity, reply.refusal);
+    const problem = refusalProblemWithKeyAdvice(context, identity, reply.refusal);
     return { kind: "problem", problem, position, replayed: false };
   }
   // A kind of reply that has no view must belong to a different command, so this command's outcome is unknown.
@@ -195,7 +200,7 @@ function tooOldResult(
   maybeExecuted: boolean,
 ): ChangeResult {
   if (identity.usesFirstRules === true) return failedResult(rulesChanged.withKey);
-  if (identity.keySent) return { kind: "problem", problem: keyExpired, position, replayed: false };
+  if (identity.keySent) return { kind: "problem", problem: idempotencyKeyExpired, position, replayed: false };
   if (identity.session !== undefined) context.sessionKeeper.forget(identity.session.id);
   return failedResult(maybeExecuted ? outcomeUnknown : sessionLost);
 }
@@ -234,7 +239,7 @@ function fetchOrder(
 /**
  * Whether the reply gets an `Idempotency-Key` header. No key is issued for a request that was certainly not executed.
  */
-function includesKey(identity: RequestIdentity, status: number): boolean {
+function replyIncludesKey(identity: RequestIdentity, status: number): boolean {
   return identity.keySent || status !== 503;
 }
 
@@ -251,7 +256,7 @@ export function settleSequences(
   const { session, firstSequence = 0 } = identity;
   if (session === undefined) return;
   const someUnanswered = results.some(({ problem }) => problem !== undefined && problem.status >= 500);
-  const open = someUnanswered && includesKey(identity, status);
+  const open = someUnanswered && replyIncludesKey(identity, status);
   for (let i = 0; i < results.length; i++) {
     if (open) session.keepAnswer(firstSequence + i);
     else session.markDelivered(firstSequence + i);
@@ -269,7 +274,7 @@ export function changeHeaders(
   replayed: boolean,
 ): string[] {
   const headers: string[] = [];
-  if (includesKey(identity, status)) headers.push("idempotency-key", identity.key);
+  if (replyIncludesKey(identity, status)) headers.push("idempotency-key", identity.key);
   if (position !== undefined) headers.push("bazaar-position", String(position));
   if (replayed) headers.push("idempotent-replayed", "true");
   return headers;

@@ -6,59 +6,62 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import { orderNumber, sessionId } from "../../../lib/units.ts";
 import { chosenKeyIds, IdempotencyKeys, type KeyedContent } from "./idempotency-keys.ts";
 
-const secret = "ab".repeat(32);
-const keys = new IdempotencyKeys(secret);
-const others = new IdempotencyKeys("cd".repeat(32));
+const clusterSecret = "ab".repeat(32);
+const idempotencyKeys = new IdempotencyKeys(clusterSecret);
+const otherClusterKeys = new IdempotencyKeys("cd".repeat(32));
 const session = sessionId(3);
-const content: Hash128 = [1, 2, 3, 4];
+const batchContentHash: Hash128 = [1, 2, 3, 4];
 
 test("any front-end of the cluster can decode the session, first sequence number and order count from an issued idempotency key", () => {
-  const another = new IdempotencyKeys(secret);
+  const another = new IdempotencyKeys(clusterSecret);
   const numbers = fc.integer({ min: 1, max: 2 ** 50 });
   fc.assert(
     fc.property(numbers, numbers, fc.integer({ min: 1, max: 10_000 }), (of, first, count) => {
       const issued = { kind: "issued", session: sessionId(of), first };
-      const single = keys.issue(sessionId(of), first);
+      const single = idempotencyKeys.issue(sessionId(of), first);
       for (const sent of [single, `"${single}"`])
         assert.deepEqual(another.read(sent, "single"), { ...issued, count: undefined });
-      for (const whole of [content, undefined]) {
-        const batch = keys.issueBatch(sessionId(of), first, count, whole);
-        assert.deepEqual(another.read(batch, content), { ...issued, count });
+      for (const whole of [batchContentHash, undefined]) {
+        const batch = idempotencyKeys.issueBatch(sessionId(of), first, count, whole);
+        assert.deepEqual(another.read(batch, batchContentHash), { ...issued, count });
       }
     }),
   );
 });
 
 test("an idempotency key issued for a batch is not valid for another batch, for a single order or in another cluster", () => {
-  const key = keys.issueBatch(session, 17, 2, content);
-  assert.equal(keys.read(key, [1, 2, 3, 5]).kind, "other-batch");
-  assert.equal(keys.read(key, "single").kind, "other-batch");
-  assert.equal(others.read(key, content).kind, "other-batch");
+  const key = idempotencyKeys.issueBatch(session, 17, 2, batchContentHash);
+  assert.equal(idempotencyKeys.read(key, [1, 2, 3, 5]).kind, "other-batch");
+  assert.equal(idempotencyKeys.read(key, "single").kind, "other-batch");
+  assert.equal(otherClusterKeys.read(key, batchContentHash).kind, "other-batch");
 });
 
 test("the tag in an issued idempotency key is 8 hex digits of an HMAC-SHA256 that eight consecutive sequence numbers share", () => {
-  const tags = createHmac("sha256", Buffer.from(secret, "hex")).update("one:3:2").digest("hex");
+  const tags = createHmac("sha256", Buffer.from(clusterSecret, "hex")).update("one:3:2").digest("hex");
   for (let i = 0; i < 8; i++)
-    assert.equal(keys.issue(session, 16 + i), `bz-3-${16 + i}-${tags.slice(i * 8, i * 8 + 8)}`);
-  assert.equal(new Set(Array.from({ length: 64 }, (_, i) => keys.issue(session, i).slice(-8))).size, 64);
+    assert.equal(idempotencyKeys.issue(session, 16 + i), `bz-3-${16 + i}-${tags.slice(i * 8, i * 8 + 8)}`);
+  assert.equal(
+    new Set(Array.from({ length: 64 }, (_, i) => idempotencyKeys.issue(session, i).slice(-8))).size,
+    64,
+  );
 });
 
 test("an issued idempotency key is refused as malformed if it is from another cluster, or its session, sequence number or tag was altered", () => {
-  const key = keys.issue(session, 17);
+  const key = idempotencyKeys.issue(session, 17);
   const forged = [
-    others.issue(session, 17),
+    otherClusterKeys.issue(session, 17),
     key.replace("-17-", "-18-"),
     key.replace("bz-3-", "bz-4-"),
     `${key.slice(0, -1)}${key.endsWith("0") ? "1" : "0"}`,
     key.toUpperCase().replace("BZ-", "bz-"),
     ...["bz-", "bz-1-2", "bz-1-2-zzzzzzzz", "bz-9999999999999999-1-00000000"],
   ];
-  for (const text of forged) assert.equal(keys.read(text, "single").kind, "malformed", text);
+  for (const text of forged) assert.equal(idempotencyKeys.read(text, "single").kind, "malformed", text);
 });
 
 test("an idempotency key of visible ASCII characters without the prefix bz- is accepted as chosen by the client, quoted or not", () => {
   for (const text of ["a", "7", "BZ-1-2-3", "x".repeat(255), "~!@#", '"a', 'a"b"'])
-    assert.deepEqual(keys.read(text, "single"), { kind: "chosen", key: { text, quoted: false } });
+    assert.deepEqual(idempotencyKeys.read(text, "single"), { kind: "chosen", key: { text, quoted: false } });
   const quoted = {
     '"a"': "a",
     '"a b"': "a b",
@@ -66,26 +69,35 @@ test("an idempotency key of visible ASCII characters without the prefix bz- is a
     [`"${"x".repeat(255)}"`]: "x".repeat(255),
   };
   for (const [sent, text] of Object.entries(quoted))
-    assert.deepEqual(keys.read(sent, "single"), { kind: "chosen", key: { text, quoted: true } });
+    assert.deepEqual(idempotencyKeys.read(sent, "single"), { kind: "chosen", key: { text, quoted: true } });
   for (const text of ["", '""', "x".repeat(256), `"${"x".repeat(256)}"`, "a b", "é", "a\tb"])
-    assert.equal(keys.read(text, "single").kind, "malformed", text);
+    assert.equal(idempotencyKeys.read(text, "single").kind, "malformed", text);
 });
 
 /**
  * Returns the request id that a client-chosen idempotency key gives to the order at `index`. `text` is the key as the
  * client sent it.
  */
-function idOf(text: string, version: number, of: KeyedContent = "single", index = 0, earlierKeys = false) {
+function requestIdForKey(
+  text: string,
+  version: number,
+  of: KeyedContent = "single",
+  index = 0,
+  earlierKeys = false,
+) {
   const quoted = text.startsWith('"');
   const key = { text: quoted ? text.slice(1, -1) : text, quoted };
   return chosenKeyIds(key, of, { version, earlierKeys })(index);
 }
 
 test("the quoted and unquoted forms of an idempotency key give the same request id, and different keys give different ids", () => {
-  const id = idOf("k", 2);
-  assert.deepEqual(idOf('"k"', 2), id);
-  assert.deepEqual(idOf("k", 2, content, 1), { ...id, batch: { place: 1, content } });
-  for (const other of ["k/1", "K", "k/0"]) assert.notDeepEqual(idOf(other, 2), id);
+  const id = requestIdForKey("k", 2);
+  assert.deepEqual(requestIdForKey('"k"', 2), id);
+  assert.deepEqual(requestIdForKey("k", 2, batchContentHash, 1), {
+    ...id,
+    batch: { place: 1, content: batchContentHash },
+  });
+  for (const other of ["k/1", "K", "k/0"]) assert.notDeepEqual(requestIdForKey(other, 2), id);
   const quotes = chosenKeyIds({ text: '"k"', quoted: false }, "single", { version: 2, earlierKeys: false });
   assert.notDeepEqual(quotes(0), id);
 });
@@ -97,22 +109,22 @@ test("replies stored under rules version 1 are looked up by both spellings of th
   };
   // The first 16 bytes of SHA-256("abc"), little-endian words.
   assert.deepEqual(kept("abc"), [0xbf1678ba, 0xeacf018f, 0xde404141, 0x2322ae5d]);
-  assert.deepEqual(idOf('"k"', 1), { kind: "key", key: kept('"k"') });
-  assert.deepEqual(idOf("k", 1, content, 1), { kind: "key", key: kept("k/1") });
+  assert.deepEqual(requestIdForKey('"k"', 1), { kind: "key", key: kept('"k"') });
+  assert.deepEqual(requestIdForKey("k", 1, batchContentHash, 1), { kind: "key", key: kept("k/1") });
   const earlier = (...args: readonly [string, KeyedContent, number]) => {
-    const id = idOf(args[0], 2, args[1], args[2], true);
+    const id = requestIdForKey(args[0], 2, args[1], args[2], true);
     return id.kind === "client" ? id.earlier : assert.fail("another form");
   };
   assert.deepEqual(earlier("k", "single", 0), [kept("k"), kept('"k"')]);
   assert.deepEqual(earlier('"k"', "single", 0), [kept('"k"'), kept("k")]);
-  assert.deepEqual(earlier("k", content, 1), [kept("k/1"), kept('"k"/1')]);
+  assert.deepEqual(earlier("k", batchContentHash, 1), [kept("k/1"), kept('"k"/1')]);
 });
 
 test("an order whose number is reused after a restore gets a different secret, while orders from before the backup keep theirs", () => {
   const restoration = { backupPosition: 90, backupOrders: 10, resumedAfter: 5_000_000 };
   const again = { ...restoration, resumedAfter: 6_000_000 };
   const secretOf = (number: number, ...restorations: (typeof restoration)[]) =>
-    new IdempotencyKeys(secret, restorations).orderSecret(orderNumber(number));
+    new IdempotencyKeys(clusterSecret, restorations).orderSecret(orderNumber(number));
   assert.equal(secretOf(9, restoration), secretOf(9));
   assert.equal(new Set([secretOf(10), secretOf(10, restoration), secretOf(10, restoration, again)]).size, 3);
 });

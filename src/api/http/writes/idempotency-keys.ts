@@ -13,7 +13,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { batchKeysSince } from "../../../market/versions.ts";
 import { type Restoration, restorationOfOrder } from "../../../protocol/restoration.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
-import { hasRules } from "../request/has-rules.ts";
+import { hasRulesVersion } from "../request/has-rules.ts";
 
 /** An idempotency key that a client has chosen itself. */
 export interface ChosenKey {
@@ -39,7 +39,7 @@ export type ClientKey =
 
 /** One HMAC yields the authentication tags for the idempotency keys of this many consecutive sequence numbers. */
 const tagsPerHmac = 8;
-const issuedPattern = /^bz-([0-9]{1,16})-([0-9]{1,16})(?:-([0-9]{1,5}))?-([0-9a-f]{8})$/;
+const issuedKeyPattern = /^bz-([0-9]{1,16})-([0-9]{1,16})(?:-([0-9]{1,5}))?-([0-9a-f]{8})$/;
 
 /** Issues and verifies idempotency keys, and derives other secrets, using the cluster's secret. */
 export class IdempotencyKeys {
@@ -48,9 +48,9 @@ export class IdempotencyKeys {
   /**
    * These three fields cache the latest HMAC, because consecutive sequence numbers take their tags from the same one.
    */
-  #session = -1;
-  #block = -1;
-  #tags = "";
+  #cachedSession = -1;
+  #cachedBlock = -1;
+  #cachedTags = "";
 
   /** `secret` has 64 hexadecimal digits. `restorations` lists the market's restores from backups. */
   constructor(secret: string, restorations: readonly Restoration[] = []) {
@@ -59,7 +59,7 @@ export class IdempotencyKeys {
   }
 
   issue(session: SessionId, sequence: number): string {
-    return `bz-${session}-${sequence}-${this.#tag(session, sequence)}`;
+    return `bz-${session}-${sequence}-${this.#computeTag(session, sequence)}`;
   }
 
   /**
@@ -67,7 +67,7 @@ export class IdempotencyKeys {
    * version 1, `content` is undefined.
    */
   issueBatch(session: SessionId, first: number, count: number, content: Hash128 | undefined): string {
-    return `bz-${session}-${first}-${count}-${this.#batchTag(session, first, count, content)}`;
+    return `bz-${session}-${first}-${count}-${this.#computeBatchTag(session, first, count, content)}`;
   }
 
   /** Derives an order's secret. Knowing it proves that a client placed the order, or got the secret from the client that did. */
@@ -83,18 +83,18 @@ export class IdempotencyKeys {
     return Buffer.from(this.#hmac(text), "hex");
   }
 
-  #tag(session: number, sequence: number): string {
+  #computeTag(session: number, sequence: number): string {
     const block = Math.floor(sequence / tagsPerHmac);
-    if (block !== this.#block || session !== this.#session) {
-      this.#tags = this.#hmac(`one:${session}:${block}`);
-      this.#block = block;
-      this.#session = session;
+    if (block !== this.#cachedBlock || session !== this.#cachedSession) {
+      this.#cachedTags = this.#hmac(`one:${session}:${block}`);
+      this.#cachedBlock = block;
+      this.#cachedSession = session;
     }
     const at = (sequence % tagsPerHmac) * 8;
-    return this.#tags.slice(at, at + 8);
+    return this.#cachedTags.slice(at, at + 8);
   }
 
-  #batchTag(session: number, first: number, count: number, content: Hash128 | undefined): string {
+  #computeBatchTag(session: number, first: number, count: number, content: Hash128 | undefined): string {
     const whole = content === undefined ? "" : `:${formatHash(content)}`;
     return this.#hmac(`many:${session}:${first}:${count}${whole}`).slice(0, 8);
   }
@@ -105,34 +105,34 @@ export class IdempotencyKeys {
    * `other-batch`.
    */
   read(sent: string, content: KeyedContent): ClientKey {
-    const unquoted = readQuoted(sent);
+    const unquoted = unquote(sent);
     const text = unquoted ?? sent;
     if (!text.startsWith("bz-")) return readChosenKey(text, unquoted !== undefined);
-    const match = issuedPattern.exec(text);
-    if (match === null) return notIssuedHere;
+    const match = issuedKeyPattern.exec(text);
+    if (match === null) return forgedKeyResult;
     const session = Number(match[1]);
     const first = Number(match[2]);
     const count = match[3] === undefined ? undefined : Number(match[3]);
-    if (!Number.isSafeInteger(session) || !Number.isSafeInteger(first + (count ?? 1))) return notIssuedHere;
+    if (!Number.isSafeInteger(session) || !Number.isSafeInteger(first + (count ?? 1))) return forgedKeyResult;
     const isTag = (tag: string): boolean =>
       timingSafeEqual(Buffer.from(tag), Buffer.from(match[4] as string));
     const issued = { kind: "issued", session: sessionId(session), first, count } as const;
-    if (count === undefined) return isTag(this.#tag(session, first)) ? issued : notIssuedHere;
-    const isWhole = content !== "single" && isTag(this.#batchTag(session, first, count, content));
-    return isWhole || isTag(this.#batchTag(session, first, count, undefined))
+    if (count === undefined) return isTag(this.#computeTag(session, first)) ? issued : forgedKeyResult;
+    const isWhole = content !== "single" && isTag(this.#computeBatchTag(session, first, count, content));
+    return isWhole || isTag(this.#computeBatchTag(session, first, count, undefined))
       ? issued
       : { kind: "other-batch" };
   }
 }
 
-const notIssuedHere: ClientKey = {
+const forgedKeyResult: ClientKey = {
   kind: "malformed",
   problem:
     "Idempotency-Key begins with bz-, which is reserved for keys that this service issues; choose another key",
 };
 
 /** Removes the quotes and escapes from a quoted string. Returns undefined if the text is not quoted. */
-function readQuoted(sent: string): string | undefined {
+function unquote(sent: string): string | undefined {
   const [, inner] = /^"((?:[\x20\x21\x23-\x5b\x5d-\x7e]|\\["\\])*)"$/.exec(sent) ?? [];
   return inner?.replace(/\\(.)/g, "$1");
 }
@@ -152,15 +152,20 @@ function readChosenKey(text: string, quoted: boolean): ClientKey {
 }
 
 /** Reused, because allocating a buffer for each digest takes longer than the hash. */
-const digest = Buffer.alloc(32);
+const digestBuffer = Buffer.alloc(32);
 
 /**
  * Hashes an idempotency key to 128 bits. It uses SHA-256, because clients choose their keys and must not be able to
  * find collisions.
  */
 function hashKey(text: string): Hash128 {
-  digest.write(hash("sha256", text, "binary"), "binary");
-  return [digest.readUInt32LE(0), digest.readUInt32LE(4), digest.readUInt32LE(8), digest.readUInt32LE(12)];
+  digestBuffer.write(hash("sha256", text, "binary"), "binary");
+  return [
+    digestBuffer.readUInt32LE(0),
+    digestBuffer.readUInt32LE(4),
+    digestBuffer.readUInt32LE(8),
+    digestBuffer.readUInt32LE(12),
+  ];
 }
 
 /** The request that an idempotency key belongs to: `single` for a single command, or the hash of a batch's content. */
@@ -180,7 +185,7 @@ export function chosenKeyIds(
     key.quoted ? [quote(key.text), key.text] : [key.text, quote(key.text)];
   const earlierKey = (spelling: string, index: number): Hash128 =>
     hashKey(content === "single" ? spelling : `${spelling}/${index}`);
-  if (!hasRules(rules, batchKeysSince))
+  if (!hasRulesVersion(rules, batchKeysSince))
     return (index) => ({ kind: "key", key: earlierKey(spellings()[0], index) });
   // The prefix avoids collisions with the hashes of rules version 1: no client's key can begin with a NUL character.
   const own = hashKey(`\0${key.text}`);

@@ -6,8 +6,8 @@
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
 import { batchKeysSince } from "../../../market/versions.ts";
-import { hasRules } from "../request/has-rules.ts";
-import { type HttpContext, header } from "../request/http-context.ts";
+import { hasRulesVersion } from "../request/has-rules.ts";
+import { type HttpContext, headerValue } from "../request/http-context.ts";
 import {
   malformed,
   noLeader,
@@ -41,9 +41,9 @@ export interface RequestIdentity {
 /** Whether a request is a single command or a batch. For idempotency, a single order differs from a batch of one. */
 export type RequestShape = "single" | { readonly count: number; readonly content: Hash128 };
 
-const commandCountOf = (shape: RequestShape): number => (shape === "single" ? 1 : shape.count);
+const countCommands = (shape: RequestShape): number => (shape === "single" ? 1 : shape.count);
 
-export const keyReused = problem(
+export const idempotencyKeyReused = problem(
   "idempotency-key-reused",
   "This Idempotency-Key was used before with another body. Send the same body again, or choose another key.",
 );
@@ -56,12 +56,12 @@ const keyOfOtherBatch = problem(
  * Calls `then` once the request's idempotency key can be interpreted. That depends on the market's rules version, so a
  * request with a key waits until the version is known.
  */
-export function whenKeysReadable(
+export function whenIdempotencyKeyReadable(
   { replicas }: ChangeContext,
   { request }: HttpContext,
   then: () => void,
 ): void {
-  if (header(request, "idempotency-key") === undefined) then();
+  if (headerValue(request, "idempotency-key") === undefined) then();
   else replicas.whenRulesKnown(then);
 }
 
@@ -69,11 +69,11 @@ export function whenKeysReadable(
  * Returns the ids that the request would have had under rules version 1. Returns undefined unless the client chose its
  * idempotency key, and the market still stores replies from that version.
  */
-export function firstRulesIdentity(
+export function identityUnderRulesV1(
   { idempotencyKeys, replicas }: ChangeContext,
   { request }: HttpContext,
 ): RequestIdentity | undefined {
-  const text = header(request, "idempotency-key");
+  const text = headerValue(request, "idempotency-key");
   if (text === undefined || replicas.rules?.earlierKeys !== true) return undefined;
   const key = idempotencyKeys.read(text, "single");
   if (key.kind !== "chosen") return undefined;
@@ -91,10 +91,10 @@ export function identifyRequest(
   nowMs: number,
   shape: RequestShape,
 ): RequestIdentity | Problem {
-  const admission = context.replicas.admission(nowMs, commandCountOf(shape));
+  const admission = context.replicas.admission(nowMs, countCommands(shape));
   const isFull = admission === "full" || (shape !== "single" && context.batchWindow.full);
   const refused = isFull ? tooManyRequests : admission === "leaderless" ? noLeader : undefined;
-  const text = header(http.request, "idempotency-key");
+  const text = headerValue(http.request, "idempotency-key");
   // Read the idempotency key even if the request is refused, because reading an issued key makes the market keep its
   // stored replies.
   const identity =
@@ -111,12 +111,12 @@ function newIdentity(context: ChangeContext, shape: RequestShape): RequestIdenti
   const { sessionKeeper, idempotencyKeys } = context;
   const { session } = sessionKeeper;
   if (session === undefined) return stillStartingProblem;
-  const firstSequence = session.allocate(commandCountOf(shape));
+  const firstSequence = session.allocate(countCommands(shape));
   const id = (index: number) => sessionRequestId(session.id, firstSequence + index);
   let key: string;
   if (shape === "single") key = idempotencyKeys.issue(session.id, firstSequence);
   else {
-    const content = hasRules(context.replicas.rules, batchKeysSince) ? shape.content : undefined;
+    const content = hasRulesVersion(context.replicas.rules, batchKeysSince) ? shape.content : undefined;
     key = idempotencyKeys.issueBatch(session.id, firstSequence, shape.count, content);
   }
   return { key, keySent: false, id, session, firstSequence };
@@ -136,7 +136,7 @@ function identityFromKey(
       return malformed(key.problem);
     case "chosen": {
       if (replicas.rules === undefined) return noLeader.withKey;
-      const usesFirstRules = !hasRules(replicas.rules, batchKeysSince);
+      const usesFirstRules = !hasRulesVersion(replicas.rules, batchKeysSince);
       const id =
         buyer === undefined ? chosenKeyIds(key.key, content, replicas.rules) : buyerKeyId(key.key, buyer);
       return { key: text, keySent: true, keyChosen: true, usesFirstRules, id };
@@ -145,8 +145,8 @@ function identityFromKey(
       return keyOfOtherBatch;
     case "issued": {
       const { session, first, count } = key;
-      if (count !== (shape === "single" ? undefined : shape.count)) return keyReused;
-      if (sessionKeeper.session?.id === session) keepAnswers(sessionKeeper.session, first, count ?? 1);
+      if (count !== (shape === "single" ? undefined : shape.count)) return idempotencyKeyReused;
+      if (sessionKeeper.session?.id === session) keepStoredReplies(sessionKeeper.session, first, count ?? 1);
       return { key: text, keySent: true, id: (index) => sessionRequestId(session, first + index) };
     }
   }
@@ -157,6 +157,6 @@ function identityFromKey(
  * missed the reply once, and may miss it again. The session must be told now, so that no acknowledgement drops the
  * replies before the retry reaches the market.
  */
-function keepAnswers(session: OpenSession, first: number, count: number): void {
+function keepStoredReplies(session: OpenSession, first: number, count: number): void {
   for (let i = 0; i < count; i++) session.keepAnswer(first + i);
 }

@@ -8,25 +8,25 @@ import {
   type NodeHttpContext,
   respond,
   respondProblem,
-  runStep,
+  runRequestStep,
   serverTiming,
 } from "../request/http-context.ts";
 import { readJson } from "../request/json-body.ts";
 import type { ChangeCounts } from "../request/metrics.ts";
-import type { OnSettled } from "../services/replica-client.ts";
+import type { SubmissionCallback } from "../services/replica-client.ts";
 import type { ChangeContext, ViewContext } from "./change-context.ts";
 import {
   type ChangeResult,
   changeHeaders,
   countResult,
   determineResult,
-  encode,
+  encodeCommand,
   orderNumberOf,
   rejectChange,
   renderResult,
   settleSequences,
 } from "./change-result.ts";
-import { identifyRequest, type RequestIdentity, whenKeysReadable } from "./request-identity.ts";
+import { identifyRequest, type RequestIdentity, whenIdempotencyKeyReadable } from "./request-identity.ts";
 
 export type CreateCommand = (identity: RequestIdentity) => IdentifiedCommand;
 
@@ -41,7 +41,7 @@ export function readChangeBody(
   empty?: unknown,
 ): void {
   const handle = (body: unknown): void =>
-    whenKeysReadable(context, http, () => runStep(http, () => read(body)));
+    whenIdempotencyKeyReadable(context, http, () => runRequestStep(http, () => read(body)));
   readJson(http, handle, { empty });
 }
 
@@ -71,30 +71,34 @@ export function submitChange(
   const identity = identifyRequest(context, http, nowMs, "single");
   if ("status" in identity) return rejectChange(context, http, identity, counts, 1);
   context.changeMonitor.submitted(nowMs);
-  const settled: OnSettled = (settlement, settledMs) => {
-    context.changeMonitor.answered(settledMs, settledMs - nowMs);
+  const settled: SubmissionCallback = (settlement, settledMs) => {
+    context.changeMonitor.recordLatency(settledMs, settledMs - nowMs);
     const answer = (result: ChangeResult): void => {
       countResult(counts, result);
       answerChange(context, http, identity, result, settledMs - nowMs, answering);
     };
     const conclude = (): void =>
-      runStep(http, () => determineResult(context, settlement, identity, answer, showsCurrentOrder));
+      runRequestStep(http, () => determineResult(context, settlement, identity, answer, showsCurrentOrder));
     if (delayMs === 0) conclude();
     else setTimeout(conclude, delayMs);
   };
   const command = createCommand(identity);
   const toClaim = schema.kindOf(command).claims?.(command);
-  context.replicas.submit(nowMs, encode(command), settled, toClaim, http.logged?.trace);
+  context.replicas.submit(nowMs, encodeCommand(command), settled, toClaim, http.logged?.trace);
 }
 
-const withFields = (body: string, fields: object | undefined): string =>
+const addDataFields = (body: string, fields: object | undefined): string =>
   fields === undefined ? body : JSON.stringify({ data: { ...fields, ...JSON.parse(body).data } });
 
 /**
  * Returns the context for rendering a reply to this caller. Buyers get the public renderer, which omits any hidden
  * items that their ordered items are made from.
  */
-function viewFor(context: ViewContext, { caller }: HttpContext, chosen: Renderer | undefined): ViewContext {
+function viewContextForCaller(
+  context: ViewContext,
+  { caller }: HttpContext,
+  chosen: Renderer | undefined,
+): ViewContext {
   if (chosen === undefined && caller.actor?.buyer === undefined) return context;
   const { views, renderer, hasToken, idempotencyKeys } = context;
   return { views, renderer: chosen ?? renderer.for("public"), hasToken, idempotencyKeys };
@@ -114,11 +118,11 @@ export function answerChange(
   if (http.logged !== undefined) http.logged.order ??= orderNumberOf(result);
   if (result.kind === "problem") respondProblem(http, result.problem, headers);
   else
-    runStep(http, () =>
+    runRequestStep(http, () =>
       respond(
         http,
         200,
-        withFields(renderResult(viewFor(context, http, renderer), result), replyFields),
+        addDataFields(renderResult(viewContextForCaller(context, http, renderer), result), replyFields),
         headers,
       ),
     );

@@ -3,21 +3,21 @@ import { test } from "node:test";
 import { latestRules } from "../../../app/schema.ts";
 import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
 import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { openGate } from "../../../protocol/service.ts";
+import { openGateNotice } from "../../../protocol/service.ts";
 import { AccessCopy } from "./access-copy.ts";
 
 /**
  * Simulates a minute in which a request with an API key arrives every `everyMs`. Returns how often the front-end read
  * the keys from the leader, and how many requests waited for such a read.
  */
-function useKey(everyMs: number): { reads: number; waits: number } {
+function simulateApiKeyUse(everyMs: number): { reads: number; waits: number } {
   const market = new FakeMarket(stocks);
   const counts = { reads: 0, waits: 0 };
   let nowMs = 0;
   const copy = new AccessCopy({
     now: () => nowMs,
     replicas: {
-      gate: openGate,
+      gate: openGateNotice,
       rules: { version: latestRules, earlierKeys: false },
       reached: [1],
       leaderlessMs: 0,
@@ -27,19 +27,20 @@ function useKey(everyMs: number): { reads: number; waits: number } {
       },
     },
   });
-  const isKnown = (): boolean => copy.knowsKey(1, 0);
+  const isKnown = (): boolean => copy.canCheckKey(1, 0);
   for (; nowMs < 60_000; nowMs += 50) {
-    if (nowMs % everyMs === 0 && !isKnown()) copy.when(isKnown, () => counts.waits++);
+    if (nowMs % everyMs === 0 && !isKnown()) copy.refreshUntil(isKnown, () => counts.waits++);
     copy.tick(nowMs);
   }
   return counts;
 }
 
 test("when an API key is used only rarely, each of its requests causes exactly one read from the leader", () => {
-  assert.deepEqual(useKey(15_000), { reads: 4, waits: 4 });
-  assert.deepEqual(useKey(2_000), { reads: 30, waits: 30 });
+  assert.deepEqual(simulateApiKeyUse(15_000), { reads: 4, waits: 4 });
+  assert.deepEqual(simulateApiKeyUse(2_000), { reads: 30, waits: 30 });
 });
 
 test("when an API key is used frequently, only its first request waits for a read from the leader", () => {
-  for (const everyMs of [50, 350, 900]) assert.equal(useKey(everyMs).waits, 1, `every ${everyMs} ms`);
+  for (const everyMs of [50, 350, 900])
+    assert.equal(simulateApiKeyUse(everyMs).waits, 1, `every ${everyMs} ms`);
 });

@@ -21,12 +21,12 @@ import { accessSince } from "../../../market/versions.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { hasRules } from "../../http/request/has-rules.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { ReplicaClient } from "../../http/services/replica-client.ts";
 
 const keysValidMs = 1_000;
 /** After this time, every front-end's cached API keys have expired. Assumption: clock rates differ by at most 10 %. */
-export const keysOutdatedMs = keysValidMs * leaseTimes.driftMargin;
+export const keyCacheExpiryMs = keysValidMs * leaseTimes.driftMargin;
 /**
  * If an API key is used when the cached keys are at least this old, the front-end refreshes them before they expire. An
  * isolated request thus causes only one read from the leader.
@@ -36,10 +36,10 @@ const retryMs = 50;
 /**
  * How long a request may wait for the cached API keys to be refreshed. This is longer than a change of leader takes.
  */
-const waitMs = 2_000;
-const waitingMax = 20_000;
+const refreshWaitMsMax = 2_000;
+const waitingRequestsMax = 20_000;
 
-export interface CopyHost {
+export interface AccessCopyHost {
   readonly replicas: Pick<ReplicaClient, "ask" | "gate" | "rules" | "reached" | "leaderlessMs">;
   now(): number;
 }
@@ -51,7 +51,7 @@ interface Waiter {
 }
 
 export class AccessCopy {
-  readonly #host: CopyHost;
+  readonly #host: AccessCopyHost;
   /**
    * The access settings as last read from the leader. `kind` may be newer, because it also uses the replicas' notices.
    */
@@ -59,21 +59,21 @@ export class AccessCopy {
   hasSuspendedKeys = false;
   #keys: ReadonlyMap<number, KeyRow> = new Map();
   /** When the last successful read of the API keys was sent, and the log position at which the leader answered it. */
-  #readMs = Number.NEGATIVE_INFINITY;
+  #readSentAtMs = Number.NEGATIVE_INFINITY;
   #position = 0;
-  #usedMs = Number.NEGATIVE_INFINITY;
+  #keyLastUsedAtMs = Number.NEGATIVE_INFINITY;
   #retryAtMs = 0;
   #isReading = false;
-  #waiting: Waiter[] = [];
+  #waiters: Waiter[] = [];
   /**
    * The access level (an index in `accessKinds`) that this host saved last. The front-end enforces at least this level
    * until a leader reports the current one, because other replicas may lag far behind.
    */
-  remembered: number | undefined;
+  savedLevel: number | undefined;
   /** The access level that the operator requested with `bazaar up --access`. Cleared once the market has applied it. */
-  requested: { readonly level: number; readonly run: number } | undefined;
+  requestedAccess: { readonly level: number; readonly run: number } | undefined;
 
-  constructor(host: CopyHost) {
+  constructor(host: AccessCopyHost) {
     this.#host = host;
   }
 
@@ -82,7 +82,7 @@ export class AccessCopy {
     const { replicas } = this.#host;
     if (replicas.rules !== undefined) return true;
     return (
-      this.remembered !== undefined &&
+      this.savedLevel !== undefined &&
       (replicas.reached.length > 0 || replicas.leaderlessMs >= orderTimes.leaderlessMs)
     );
   }
@@ -94,12 +94,12 @@ export class AccessCopy {
       gate.changed > this.access.changed
         ? gate.level & ~figuresHiddenBit
         : accessKinds.indexOf(this.access.kind);
-    return rules === undefined ? Math.max(told, this.remembered ?? 0) : told;
+    return rules === undefined ? Math.max(told, this.savedLevel ?? 0) : told;
   }
 
   get kind(): AccessKind {
     // An unknown level comes from a newer version of Bazaar, so it is treated as the strictest known kind.
-    return accessKinds[Math.max(this.level, this.requested?.level ?? 0)] ?? "private";
+    return accessKinds[Math.max(this.level, this.requestedAccess?.level ?? 0)] ?? "private";
   }
 
   get hidesFigures(): boolean {
@@ -119,69 +119,72 @@ export class AccessCopy {
   }
 
   /** Whether the cached API keys are recent enough to check key `id`, for a request that arrived at `sinceMs`. */
-  knowsKey(id: number, sinceMs: number): boolean {
+  canCheckKey(id: number, sinceMs: number): boolean {
     const nowMs = this.#host.now();
-    this.#usedMs = nowMs;
+    this.#keyLastUsedAtMs = nowMs;
     const { gate, rules } = this.#host.replicas;
     // Older rules versions have no API keys. While the market's rules version is unknown, the key may exist.
-    if (rules !== undefined && !hasRules(rules, accessSince)) return true;
+    if (rules !== undefined && !hasRulesVersion(rules, accessSince)) return true;
     // The API key may have been created after this copy was read, and even after the replicas' last notice.
-    const isNewEnough = id <= this.#position || this.#readMs >= sinceMs;
-    return isNewEnough && nowMs < this.#readMs + keysValidMs && gate.changed <= this.access.changed;
+    const isNewEnough = id <= this.#position || this.#readSentAtMs >= sinceMs;
+    return isNewEnough && nowMs < this.#readSentAtMs + keysValidMs && gate.changed <= this.access.changed;
   }
 
   /**
    * Refreshes the copy until `isMet` returns true, and calls `then(true)`. Calls `then(false)` on timeout or overload.
    */
-  when(isMet: () => boolean, then: Waiter["then"]): void {
-    if (this.#waiting.length >= waitingMax) return then(false);
+  refreshUntil(isMet: () => boolean, then: Waiter["then"]): void {
+    if (this.#waiters.length >= waitingRequestsMax) return then(false);
     const nowMs = this.#host.now();
-    this.#waiting.push({
+    this.#waiters.push({
       isMet,
       then,
-      untilMs: nowMs + waitMs + (this.isKnown ? 0 : orderTimes.leaderlessMs),
+      untilMs: nowMs + refreshWaitMsMax + (this.isKnown ? 0 : orderTimes.leaderlessMs),
     });
-    return this.#read(nowMs);
+    return this.#readFromLeader(nowMs);
   }
 
   tick(nowMs: number): void {
-    const isInUse = nowMs < this.#usedMs + keysValidMs && this.#usedMs >= this.#readMs + renewAfterMs;
+    const isInUse =
+      nowMs < this.#keyLastUsedAtMs + keysValidMs &&
+      this.#keyLastUsedAtMs >= this.#readSentAtMs + renewAfterMs;
     const isOutdated = this.#host.replicas.gate.changed > this.access.changed;
-    this.#notify(nowMs);
-    if (isInUse || isOutdated || this.#waiting.length > 0) this.#read(nowMs);
+    this.#notifyWaiters(nowMs);
+    if (isInUse || isOutdated || this.#waiters.length > 0) this.#readFromLeader(nowMs);
   }
 
-  #read(sentMs: number): void {
+  #readFromLeader(sentMs: number): void {
     const { replicas, now } = this.#host;
-    if (this.#isReading || sentMs < this.#retryAtMs || !hasRules(replicas.rules, accessSince)) return;
+    if (this.#isReading || sentMs < this.#retryAtMs || !hasRulesVersion(replicas.rules, accessSince)) return;
     this.#isReading = true;
     replicas.ask({ kind: "access" }, { kind: "latest" }, "leader", sentMs + keysValidMs, (found) => {
       this.#isReading = false;
       const [state] = (found.kind === "rows" && tryReadRows(found.rows, accessState)) || [];
-      if (found.kind === "rows" && state !== undefined) this.#store(state, found.position, sentMs);
+      if (found.kind === "rows" && state !== undefined) this.#storeReadResult(state, found.position, sentMs);
       // Pause between reads, so that requests with made-up API keys cannot keep the leader busy.
       this.#retryAtMs = sentMs + retryMs;
-      this.#notify(now());
+      this.#notifyWaiters(now());
     });
   }
 
-  #store({ access, keys }: Described<typeof accessState>, position: number, sentMs: number): void {
+  #storeReadResult({ access, keys }: Described<typeof accessState>, position: number, sentMs: number): void {
     if (access.changed !== this.access.changed) this.#keys = new Map(keys.map((key) => [key.id, key]));
     this.hasSuspendedKeys = keys.some(({ status }) => status === "suspended");
     this.access = access;
     this.#position = position;
-    this.#readMs = sentMs;
-    if (this.requested !== undefined && access.runs.includes(this.requested.run)) this.requested = undefined;
+    this.#readSentAtMs = sentMs;
+    if (this.requestedAccess !== undefined && access.runs.includes(this.requestedAccess.run))
+      this.requestedAccess = undefined;
   }
 
-  #notify(nowMs: number): void {
-    if (this.#waiting.length === 0) return;
-    const waiting = this.#waiting;
-    this.#waiting = [];
+  #notifyWaiters(nowMs: number): void {
+    if (this.#waiters.length === 0) return;
+    const waiting = this.#waiters;
+    this.#waiters = [];
     for (const waiter of waiting) {
       if (waiter.isMet()) waiter.then(true);
       else if (nowMs >= waiter.untilMs) waiter.then(false);
-      else this.#waiting.push(waiter);
+      else this.#waiters.push(waiter);
     }
   }
 }

@@ -9,7 +9,7 @@ import type { World } from "../../../processes/frontend/testing/fake-world.test-
  */
 export const localTokenHeaders = bearer("local-token");
 
-export interface Key {
+export interface TestApiKey {
   readonly id: number;
   readonly secret: string;
 }
@@ -18,18 +18,22 @@ export function bearer(secret: string): Record<string, string> {
   return { authorization: `Bearer ${secret}` };
 }
 
-export async function addKey(world: Pick<World, "post">, name: string, ...scopes: string[]): Promise<Key> {
+export async function addKey(
+  world: Pick<World, "post">,
+  name: string,
+  ...scopes: string[]
+): Promise<TestApiKey> {
   const { status, body } = await world.post(
     "/api/-/keys",
     { name, scopes: scopes.length > 0 ? scopes : [name] },
     localTokenHeaders,
   );
   assert.equal(status, 200, body.error?.message);
-  return body.data as unknown as Key;
+  return body.data as unknown as TestApiKey;
 }
 
-export async function buyerOf(
-  { id, secret }: Key,
+export async function buyerTokenHeaders(
+  { id, secret }: TestApiKey,
   sub: unknown,
   claims: object = {},
 ): Promise<Record<string, string>> {

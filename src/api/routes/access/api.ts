@@ -3,12 +3,12 @@
 import { randomFillSync } from "node:crypto";
 import { accessState } from "../../../features/access/feature.ts";
 import { renderAccess, renderKey } from "../../../features/access/replies.ts";
-import { accessKinds, keysMax, limitMax, scopes } from "../../../features/access/tables.ts";
+import { accessKinds, accessLimitMax, apiKeysMax, scopes } from "../../../features/access/tables.ts";
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
 import { accessSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { readCurrent } from "../../http/reads/read-services.ts";
+import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import type { AccessRule } from "../../http/request/caller.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
 import { commonErrorKinds, describeValue, malformed } from "../../http/request/problem.ts";
@@ -28,7 +28,7 @@ import {
 } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { parseDigits } from "../../http/schemas/url.ts";
-import { keysOutdatedMs } from "./access-copy.ts";
+import { keyCacheExpiryMs } from "./access-copy.ts";
 import { callerRoute } from "./caller-route.ts";
 import { keySecret } from "./credentials.ts";
 import { Gatekeeper } from "./gatekeeper.ts";
@@ -48,14 +48,17 @@ const keyFields = {
 };
 const keyReply = namedSchema("Key", reply(keyFields));
 
-const limit = (description: string) => describe(`${description} 0: no limit.`, integerIn(0, limitMax));
+const limitField = (description: string) =>
+  describe(`${description} 0: no limit.`, integerIn(0, accessLimitMax));
 
 const accessFields = {
   kind: oneOfWords(...accessKinds),
-  requestsPerBuyer: limit("Requests a second that a front-end takes from one buyer."),
-  requestsPerAddress: limit("Requests a second that a front-end takes from all strangers at one address."),
-  unitsPerBuyer: limit("Units that a buyer can hold at once."),
-  secondsPerItem: limit("For how long a buyer can keep an item by holding it anew."),
+  requestsPerBuyer: limitField("Requests a second that a front-end takes from one buyer."),
+  requestsPerAddress: limitField(
+    "Requests a second that a front-end takes from all strangers at one address.",
+  ),
+  unitsPerBuyer: limitField("Units that a buyer can hold at once."),
+  secondsPerItem: limitField("For how long a buyer can keep an item by holding it anew."),
 };
 const hideSalesFigures = describe(
   "`true`: strangers and buyers are not told how much was sold (docs/access.md).",
@@ -85,7 +88,7 @@ const newKey = namedSchema(
   object("a key", { name: keyName, scopes: list("scopes", oneOfWords(...scopes), scopes.length) }),
 );
 
-const keyInPath: PathParameter<Position> = {
+const keyIdParameter: PathParameter<Position> = {
   schema: string,
   read(given) {
     const id = parseDigits(given);
@@ -95,7 +98,7 @@ const keyInPath: PathParameter<Position> = {
   },
 };
 
-const counter: ChangeCounter = {
+const accessChangeCounter: ChangeCounter = {
   name: "bazaar_access_changes_total",
   help: "Answered requests to change keys or the access, by outcome.",
 };
@@ -106,12 +109,12 @@ const keyChangeOptions = (status: "revoked" | "active", summary: string) =>
   ({
     summary,
     ...adminRouteOptions,
-    parameter: keyInPath,
+    parameter: keyIdParameter,
     body: noBody,
     reply: data(keyReply),
-    changes: { commands: ["change-key"], counter },
+    changes: { commands: ["change-key"], counter: accessChangeCounter },
     handle: (call: Call<Position>) =>
-      submit(call, { kind: "change-key", key: call.parameter, status }, { delayMs: keysOutdatedMs }),
+      submit(call, { kind: "change-key", key: call.parameter, status }, { delayMs: keyCacheExpiryMs }),
   }) as const;
 
 const adminReadOptions = { ...adminRouteOptions, query: {} } as const;
@@ -124,7 +127,7 @@ export const api = featureApi({
       summary: "The kind of access, and the limits of buyers and strangers.",
       reply: data(accessReply),
       handle: ({ context, http }) =>
-        readCurrent(context, http, { kind: "access" }, accessState, (rows) =>
+        serveLinearizableQuery(context, http, { kind: "access" }, accessState, (rows) =>
           rows.map(({ access }) => renderAccess(access)).join(),
         ),
     }),
@@ -134,15 +137,16 @@ export const api = featureApi({
       ...adminRouteOptions,
       body: accessChange,
       reply: data(accessReply),
-      changes: { commands: ["set-access"], counter },
-      handle: (call) => submit(call, { kind: "set-access", changes: call.body }, { delayMs: keysOutdatedMs }),
+      changes: { commands: ["set-access"], counter: accessChangeCounter },
+      handle: (call) =>
+        submit(call, { kind: "set-access", changes: call.body }, { delayMs: keyCacheExpiryMs }),
     }),
     route("GET /keys", {
       ...adminReadOptions,
       summary: "All keys, without their secrets.",
       reply: data(array(keyReply)),
       handle: ({ context, http }) =>
-        readCurrent(
+        serveLinearizableQuery(
           context,
           http,
           { kind: "access" },
@@ -156,7 +160,7 @@ export const api = featureApi({
       ...adminRouteOptions,
       body: newKey,
       reply: data(reply({ ...keyFields, secret: string })),
-      changes: { commands: ["add-key"], counter },
+      changes: { commands: ["add-key"], counter: accessChangeCounter },
       handle(call) {
         const [a = 0, b = 0, c = 0, d = 0] = randomFillSync(new Uint32Array(4));
         const given = scopes.filter((scope) => call.body.scopes.includes(scope));
@@ -201,7 +205,7 @@ export const api = featureApi({
     "too-many-keys": {
       status: 409,
       meaning: "A market has at most 200 keys.",
-      message: `The market has ${keysMax} API keys, which is the maximum. Revoke one first.`,
+      message: `The market has ${apiKeysMax} API keys, which is the maximum. Revoke one first.`,
     },
     "buyer-limit": {
       status: 429,

@@ -28,7 +28,7 @@ export const callerRoute = route("GET /caller", {
       ),
     ),
   ),
-  handle({ http, context }, { copy }: Gatekeeper) {
+  handle({ http, context }, { accessCopy: copy }: Gatekeeper) {
     const { id = 0, name = "" } = http.caller.actor?.key ?? {};
     const market = context.config.market as MarketDefinition;
     // The id 0 stands for the operator's own token.

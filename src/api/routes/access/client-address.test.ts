@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clientAddresses } from "./client-address.ts";
+import { createAddressResolver } from "./client-address.ts";
 
 test("the client's address is the rightmost X-Forwarded-For entry that is not a trusted proxy, and the header is ignored from other peers", () => {
-  const { addressOf } = clientAddresses(["10.0.0.0/8", "::1"]);
+  const { addressOf } = createAddressResolver(["10.0.0.0/8", "::1"]);
   const cases = [
     ["192.0.2.1", "203.0.113.9", "192.0.2.1"],
     ["10.0.0.1", undefined, "10.0.0.1"],

@@ -4,13 +4,13 @@
  */
 import ipaddr from "ipaddr.js";
 import type { Peer, RequestHead } from "../../http/request/caller.ts";
-import { header } from "../../http/request/http-context.ts";
+import { headerValue } from "../../http/request/http-context.ts";
 import { RecentMap } from "./recent-map.ts";
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;
 
 /** Parses an IP address, ignoring the port that some proxies add. An IPv4-mapped IPv6 address is returned as IPv4. */
-function parse(text: string): Address | undefined {
+function parseAddress(text: string): Address | undefined {
   const bare = text.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, "$1$2");
   return ipaddr.isValid(bare) ? ipaddr.process(bare) : undefined;
 }
@@ -21,13 +21,13 @@ function parseRange(text: string): readonly [Address, number] {
   return [address, address.kind() === "ipv4" ? 32 : 128];
 }
 
-interface Hop {
+interface ProxyChainHop {
   /** The address that identifies the client. For IPv6 it is the /64 prefix, because one subscriber owns a whole /64. */
   readonly client: string;
   readonly isTrusted: boolean;
 }
 
-export interface ClientAddresses {
+export interface AddressResolver {
   /** Returns the address that identifies the request's client. */
   readonly addressOf: (request: RequestHead, peer: Peer) => string;
   /** Whether the connection comes from a trusted proxy. */
@@ -38,13 +38,13 @@ export interface ClientAddresses {
  * Creates the functions that find a request's client. `trusted` lists the proxies, as addresses or ranges
  * (`10.0.0.0/8`).
  */
-export function clientAddresses(trusted: readonly string[]): ClientAddresses {
+export function createAddressResolver(trusted: readonly string[]): AddressResolver {
   const ranges = trusted.map(parseRange);
   // Parsed addresses are cached, because parsing one takes longer than answering a read from the item cache.
-  const known = new RecentMap<Hop>(20_000);
-  const hopAt = (text: string): Hop | undefined => {
+  const known = new RecentMap<ProxyChainHop>(20_000);
+  const hopAt = (text: string): ProxyChainHop | undefined => {
     const remembered = known.get(text);
-    const address = remembered === undefined && text.length <= 64 ? parse(text) : undefined;
+    const address = remembered === undefined && text.length <= 64 ? parseAddress(text) : undefined;
     if (address === undefined) return remembered;
     const client =
       address instanceof ipaddr.IPv6
@@ -59,7 +59,7 @@ export function clientAddresses(trusted: readonly string[]): ClientAddresses {
   };
   const addressOf = (request: RequestHead, { remoteAddress = "" }: Peer): string => {
     let hop = hopAt(remoteAddress) ?? { client: "an unknown address", isTrusted: false };
-    const forwarded = hop.isTrusted ? (header(request, "x-forwarded-for")?.split(",") ?? []) : [];
+    const forwarded = hop.isTrusted ? (headerValue(request, "x-forwarded-for")?.split(",") ?? []) : [];
     while (hop.isTrusted && forwarded.length > 0)
       hop = hopAt(forwarded.pop() ?? "") ?? { ...hop, isTrusted: false };
     return hop.client;

@@ -44,12 +44,12 @@ export function keySecret(
   return `bzk_${id}_${keys.secretFor(`key:${id}:${formatHash(nonce)}`).toString("base64url")}`;
 }
 
-const actorOf = ({ id, name }: KeyRow): Identity["actor"] => ({ key: { id, name } });
+const keyToActor = ({ id, name }: KeyRow): Identity["actor"] => ({ key: { id, name } });
 
 /**
  * Hashes a secret with SHA-256. Converting via a string uses Node's buffer pool, which is cheaper than a new buffer.
  */
-const digest = (secret: string): Buffer => Buffer.from(hash("sha256", secret, "binary"), "binary");
+const hashSecret = (secret: string): Buffer => Buffer.from(hash("sha256", secret, "binary"), "binary");
 
 /**
  * Returns the key id (`kid`) in a JWT's header, without verifying the token. Libraries write it as a string or a
@@ -62,38 +62,38 @@ function keyIdOfToken(token: string): number | undefined {
 }
 
 export class Credentials {
-  readonly #keys: RouteContext["idempotencyKeys"];
+  readonly #secretSource: RouteContext["idempotencyKeys"];
   /** The hashes and names of the operator's tokens. Hashes are compared in constant time, so timing reveals nothing. */
-  readonly #operators: readonly (readonly [digest: Buffer, name: string])[];
-  readonly #verified = new RecentMap<Identity>(cachedCredentialsMax);
-  readonly #signers = new WeakMap<KeyRow, Hmac>();
+  readonly #operatorTokenHashes: readonly (readonly [digest: Buffer, name: string])[];
+  readonly #identitiesByHeader = new RecentMap<Identity>(cachedCredentialsMax);
+  readonly #hmacsByKey = new WeakMap<KeyRow, Hmac>();
 
   constructor({
     config: { token, earlierTokenHash, localToken },
     idempotencyKeys,
   }: Pick<RouteContext, "config" | "idempotencyKeys">) {
-    this.#keys = idempotencyKeys;
+    this.#secretSource = idempotencyKeys;
     const all = [
-      [token && digest(token), "BAZAAR_TOKEN"],
+      [token && hashSecret(token), "BAZAAR_TOKEN"],
       [earlierTokenHash && Buffer.from(earlierTokenHash, "hex"), "BAZAAR_TOKEN"],
-      [localToken && digest(localToken), "local"],
+      [localToken && hashSecret(localToken), "local"],
     ] as const;
-    this.#operators = all.flatMap(([hashed, name]) => (hashed ? [[hashed, name] as const] : []));
+    this.#operatorTokenHashes = all.flatMap(([hashed, name]) => (hashed ? [[hashed, name] as const] : []));
   }
 
   /**
    * Parses an `Authorization` header. Returns `none` if it has no bearer token, and `foreign` if the token does not
    * belong to this market.
    */
-  read(authorization: string): Identity | UnverifiedCredential | "none" | "foreign" {
-    const known = this.#verified.get(authorization);
+  parseHeader(authorization: string): Identity | UnverifiedCredential | "none" | "foreign" {
+    const known = this.#identitiesByHeader.get(authorization);
     if (known !== undefined && (known.actor.buyer === undefined || Date.now() < known.expiresMs))
       return known;
     const [, text] = /^Bearer +(\S+)$/i.exec(authorization) ?? [];
     if (text === undefined) return "none";
-    const given = digest(text);
-    const [, name] = this.#operators.find(([expected]) => timingSafeEqual(given, expected)) ?? [];
-    if (name !== undefined) return this.#remember(authorization, { key: { id: 0, name } });
+    const given = hashSecret(text);
+    const [, name] = this.#operatorTokenHashes.find(([expected]) => timingSafeEqual(given, expected)) ?? [];
+    if (name !== undefined) return this.#cacheIdentity(authorization, { key: { id: 0, name } });
     const [, digits] = /^bzk_(\d+)_/.exec(text) ?? [];
     const keyId =
       digits !== undefined
@@ -108,32 +108,36 @@ export class Credentials {
    * The synchronous fast path for an ordinary buyer's token. If it returns undefined, the credential must go through
    * `verify`.
    */
-  verifyAtOnce(authorization: string, claim: UnverifiedCredential, key: KeyRow): Identity | undefined {
-    const claims = claim.isBuyer && readPlainToken(claim.text, this.#signerOf(key), Date.now());
-    const identity = claims && this.#buyerOf(authorization, claims, key);
+  tryVerifySync(authorization: string, claim: UnverifiedCredential, key: KeyRow): Identity | undefined {
+    const claims = claim.isBuyer && readPlainToken(claim.text, this.#hmacForKey(key), Date.now());
+    const identity = claims && this.#identifyBuyer(authorization, claims, key);
     return typeof identity === "object" ? identity : undefined;
   }
 
   /** Verifies a credential against the API key that it refers to. Resolves to the identity, or to an error message. */
   async verify(authorization: string, claim: UnverifiedCredential, key: KeyRow): Promise<Identity | string> {
-    const secret = keySecret(this.#keys, key);
+    const secret = keySecret(this.#secretSource, key);
     if (!claim.isBuyer)
-      return timingSafeEqual(digest(claim.text), digest(secret))
-        ? this.#remember(authorization, actorOf(key))
-        : unknownKey;
+      return timingSafeEqual(hashSecret(claim.text), hashSecret(secret))
+        ? this.#cacheIdentity(authorization, keyToActor(key))
+        : unknownKeyMessage;
     const { verifyToken } = await import("./verify-token.ts");
     const claims = await verifyToken(claim.text, secret, Date.now());
     if (typeof claims === "string") return `The buyer's token ${claims}. Get a new one from the shop.`;
-    return this.#buyerOf(authorization, claims, key);
+    return this.#identifyBuyer(authorization, claims, key);
   }
 
-  #signerOf(key: KeyRow): Hmac {
-    const signer = this.#signers.get(key) ?? hmacWith(keySecret(this.#keys, key));
-    this.#signers.set(key, signer);
+  #hmacForKey(key: KeyRow): Hmac {
+    const signer = this.#hmacsByKey.get(key) ?? hmacWith(keySecret(this.#secretSource, key));
+    this.#hmacsByKey.set(key, signer);
     return signer;
   }
 
-  #buyerOf(authorization: string, claims: Readonly<Record<string, unknown>>, key: KeyRow): Identity | string {
+  #identifyBuyer(
+    authorization: string,
+    claims: Readonly<Record<string, unknown>>,
+    key: KeyRow,
+  ): Identity | string {
     if (!key.scopes.includes("checkout") && !key.scopes.includes("admin"))
       return "A buyer's token must be signed with a key that has the scope checkout.";
     const expiresMs = Number(claims.exp) * 1_000;
@@ -144,17 +148,21 @@ export class Credentials {
     // Customer names are stored in Unicode NFC. Accepting another form could give this buyer somebody else's orders.
     if (buyer.value !== claims.sub)
       return "The sub claim of a buyer's token must be in Unicode's normal form C.";
-    return this.#remember(authorization, { ...actorOf(key), buyer: buyer.value }, expiresMs);
+    return this.#cacheIdentity(authorization, { ...keyToActor(key), buyer: buyer.value }, expiresMs);
   }
 
-  #remember(authorization: string, actor: Identity["actor"], expiresMs = Number.POSITIVE_INFINITY): Identity {
+  #cacheIdentity(
+    authorization: string,
+    actor: Identity["actor"],
+    expiresMs = Number.POSITIVE_INFINITY,
+  ): Identity {
     const identity = { actor, expiresMs };
     // Headers with extra spaces are not cached, because variations of one credential could fill the memory.
     if (!authorization.includes("  "))
-      this.#verified.set(Buffer.from(authorization, "latin1").toString("latin1"), identity);
+      this.#identitiesByHeader.set(Buffer.from(authorization, "latin1").toString("latin1"), identity);
     return identity;
   }
 }
 
 /** The error message for an unknown API key. A known key with a wrong secret gets the same message. */
-export const unknownKey = "This market does not know this key. `bazaar key list` shows its keys.";
+export const unknownKeyMessage = "This market does not know this key. `bazaar key list` shows its keys.";

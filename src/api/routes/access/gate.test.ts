@@ -5,47 +5,54 @@ import { present } from "../../../lib/assert.ts";
 import {
   type Answer,
   statusAndReason,
-  under,
   until,
   type WorldOptions,
+  withIdempotencyKey,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { addKey, bearer, buyerOf, jsonRequest, localTokenHeaders, setAccess } from "./access.test-support.ts";
+import {
+  addKey,
+  bearer,
+  buyerTokenHeaders,
+  jsonRequest,
+  localTokenHeaders,
+  setAccess,
+} from "./access.test-support.ts";
 
-const fish = { name: "FishCo", quantity: 1 };
-const ok = [200, undefined];
+const oneFishOrder = { name: "FishCo", quantity: 1 };
+const okOutcome = [200, undefined];
 
 /** Starts a market as `bazaar up --access shop` would, and adds an API key with the scope `checkout`. */
-async function shopFor(t: TestContext, { config, ...options }: WorldOptions = {}) {
+async function startShopWithKey(t: TestContext, { config, ...options }: WorldOptions = {}) {
   const world = await worldFor(t, { ...options, config: { access: "shop", run: 1, ...config } });
   const key = await addKey(world, "web", "checkout");
   return { world, key, web: bearer(key.secret) };
 }
 
-const statuses = (answers: readonly Answer[]): number[] => answers.map(({ status }) => status).sort();
+const sortedStatuses = (answers: readonly Answer[]): number[] => answers.map(({ status }) => status).sort();
 
 describe("authentication and authorization of requests", { concurrency: true }, () => {
   test("a buyer's token that is expired, unsigned, wrongly signed or malformed gets 401 with a message that says why", async (t) => {
-    const { world, key } = await shopFor(t);
+    const { world, key } = await startShopWithKey(t);
     const reader = await addKey(world, "read");
     const nowS = Math.floor(Date.now() / 1_000);
     const head = Buffer.from(JSON.stringify({ alg: "none", kid: String(key.id) })).toString("base64url");
     const unsigned = new UnsecuredJWT({ sub: "ann", exp: nowS + 60 }).encode().replace(/^[^.]*/, head);
     const cases = [
-      [await buyerOf(key, "ann", { exp: nowS - 1 }), /has expired/],
-      [await buyerOf(key, "ann", { exp: undefined }), /claim exp/],
-      [await buyerOf(key, "ann", { exp: Date.now() }), /within a day; exp is in Unix seconds/],
+      [await buyerTokenHeaders(key, "ann", { exp: nowS - 1 }), /has expired/],
+      [await buyerTokenHeaders(key, "ann", { exp: undefined }), /claim exp/],
+      [await buyerTokenHeaders(key, "ann", { exp: Date.now() }), /within a day; exp is in Unix seconds/],
       [bearer(unsigned), /not signed with HS256/],
-      [await buyerOf({ ...key, secret: reader.secret }, "ann"), /not signed with the secret/],
-      [await buyerOf({ ...key, id: 999 }, "ann"), /cluster does not accept the token/],
-      [await buyerOf(reader, "ann"), /scope checkout/],
-      [await buyerOf(key, "x".repeat(129)), /sub .* is longer than 128/],
-      [await buyerOf(key, "Zoe\u0308"), /normal form C/],
+      [await buyerTokenHeaders({ ...key, secret: reader.secret }, "ann"), /not signed with the secret/],
+      [await buyerTokenHeaders({ ...key, id: 999 }, "ann"), /cluster does not accept the token/],
+      [await buyerTokenHeaders(reader, "ann"), /scope checkout/],
+      [await buyerTokenHeaders(key, "x".repeat(129)), /sub .* is longer than 128/],
+      [await buyerTokenHeaders(key, "Zoe\u0308"), /normal form C/],
       [bearer(`${key.secret}x`), /market does not know this key/],
     ] as const;
     await Promise.all(
       cases.map(async ([headers, message]) => {
-        const answer = await world.post("/holds", fish, headers);
+        const answer = await world.post("/holds", oneFishOrder, headers);
         assert.deepEqual(statusAndReason(answer), [401, "invalid-token"], String(message));
         assert.match(answer.body.error?.message ?? "", message);
       }),
@@ -54,33 +61,36 @@ describe("authentication and authorization of requests", { concurrency: true }, 
   });
 
   test("a buyer's token that was accepted and cached is refused once it has expired", async (t) => {
-    const { world, key } = await shopFor(t);
+    const { world, key } = await startShopWithKey(t);
     const exp = Math.floor(Date.now() / 1_000) + 3;
-    const headers = await buyerOf(key, "ann", { exp });
-    assert.deepEqual(statusAndReason(await world.get("/stocks/1", { headers })), ok);
+    const headers = await buyerTokenHeaders(key, "ann", { exp });
+    assert.deepEqual(statusAndReason(await world.get("/stocks/1", { headers })), okOutcome);
     await new Promise((resolve) => setTimeout(resolve, exp * 1_000 - Date.now() + 5));
     assert.deepEqual(statusAndReason(await world.get("/stocks/1", { headers })), [401, "invalid-token"]);
   });
 
   test("a buyer sees only their own holds and orders, and does not share idempotency keys with other buyers", async (t) => {
-    const { world, key, web } = await shopFor(t);
+    const { world, key, web } = await startShopWithKey(t);
     await setAccess(world, { requestsPerBuyer: 0 });
-    const [ann, similar] = [await buyerOf(key, "ann@example.org"), await buyerOf(key, "Ann@example.org")];
-    const held = await world.post("/holds", fish, { ...ann, ...under("basket") });
-    const second = await world.post("/holds", fish, { ...similar, ...under("basket") });
+    const [ann, similar] = [
+      await buyerTokenHeaders(key, "ann@example.org"),
+      await buyerTokenHeaders(key, "Ann@example.org"),
+    ];
+    const held = await world.post("/holds", oneFishOrder, { ...ann, ...withIdempotencyKey("basket") });
+    const second = await world.post("/holds", oneFishOrder, { ...similar, ...withIdempotencyKey("basket") });
     assert.deepEqual(
       [held.body.data.customer, second.body.data.customer],
       ["ann@example.org", "Ann@example.org"],
     );
-    assert.deepEqual(statusAndReason(await world.post("/holds", { ...fish, customer: "ben" }, ann)), [
+    assert.deepEqual(statusAndReason(await world.post("/holds", { ...oneFishOrder, customer: "ben" }, ann)), [
       403,
       "forbidden",
     ]);
     assert.deepEqual(
-      statusAndReason(await world.post("/holds", { ...fish, customer: "ann@example.org" }, ann)),
-      ok,
+      statusAndReason(await world.post("/holds", { ...oneFishOrder, customer: "ann@example.org" }, ann)),
+      okOutcome,
     );
-    assert.deepEqual(statusAndReason(await world.post("/holds", { ...fish, expiresIn: 901 }, ann)), [
+    assert.deepEqual(statusAndReason(await world.post("/holds", { ...oneFishOrder, expiresIn: 901 }, ann)), [
       409,
       "hold-too-long",
     ]);
@@ -100,22 +110,23 @@ describe("authentication and authorization of requests", { concurrency: true }, 
   });
 
   test("after an API key is revoked, repeating its request gets 401, but a replacement key gets the stored reply", async (t) => {
-    const { world, key, web } = await shopFor(t);
-    const ann = await buyerOf(key, "ann");
-    assert.deepEqual(statusAndReason(await world.get("/stocks", { headers: ann })), ok);
-    const first = await world.post("/orders", fish, { ...web, ...under("basket") });
+    const { world, key, web } = await startShopWithKey(t);
+    const ann = await buyerTokenHeaders(key, "ann");
+    assert.deepEqual(statusAndReason(await world.get("/stocks", { headers: ann })), okOutcome);
+    const first = await world.post("/orders", oneFishOrder, { ...web, ...withIdempotencyKey("basket") });
     const next = await addKey(world, "web", "checkout");
     assert.equal(
       (await world.get(`/keys/${key.id}`, jsonRequest("DELETE", localTokenHeaders))).body.data.status,
       "revoked",
     );
-    assert.deepEqual(statusAndReason(await world.post("/orders", fish, { ...web, ...under("basket") })), [
-      401,
-      "invalid-token",
-    ]);
+    assert.deepEqual(
+      statusAndReason(await world.post("/orders", oneFishOrder, { ...web, ...withIdempotencyKey("basket") })),
+      [401, "invalid-token"],
+    );
     assert.deepEqual(statusAndReason(await world.get("/stocks", { headers: ann })), [401, "invalid-token"]);
     assert.deepEqual(
-      (await world.post("/orders", fish, { ...bearer(next.secret), ...under("basket") })).body,
+      (await world.post("/orders", oneFishOrder, { ...bearer(next.secret), ...withIdempotencyKey("basket") }))
+        .body,
       first.body,
     );
     assert.doesNotMatch(
@@ -125,20 +136,20 @@ describe("authentication and authorization of requests", { concurrency: true }, 
   });
 
   test("while there is no leader, requests with an API key get 503, but stale reads by the operator and by strangers succeed", async (t) => {
-    const { world, web } = await shopFor(t, { token: "sesame" });
+    const { world, web } = await startShopWithKey(t, { token: "sesame" });
     const stale = (headers: Record<string, string>) => world.get("/stocks/1?consistency=stale", { headers });
-    assert.deepEqual(statusAndReason(await stale(web)), ok);
+    assert.deepEqual(statusAndReason(await stale(web)), okOutcome);
     present(world.replicas[0], "the leader").lead(2, undefined, false);
     let answer = await stale(web);
     while (answer.status === 200) answer = await stale(web);
     assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
-    assert.deepEqual(statuses([await stale(bearer("sesame")), await stale({})]), [200, 200]);
+    assert.deepEqual(sortedStatuses([await stale(bearer("sesame")), await stale({})]), [200, 200]);
     present(world.replicas[0], "the leader").lead(3, 1, true);
-    assert.deepEqual(statusAndReason(await stale(web)), ok);
+    assert.deepEqual(statusAndReason(await stale(web)), okOutcome);
   });
 
   test("a pending long poll of the change feed gets 401 instead of changes after its API key is revoked", async (t) => {
-    const { world, web } = await shopFor(t);
+    const { world, web } = await startShopWithKey(t);
     const reader = await addKey(world, "read");
     const headers = bearer(reader.secret);
     const { next } = (await world.get("/changes", { headers })).body;
@@ -147,21 +158,21 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     const poll = world.get(`/changes?after=${next}&wait=30&name=FishCo`, { headers });
     await until("the poll", () => leader.questions >= asked + 2);
     await world.get(`/keys/${reader.id}`, jsonRequest("DELETE", localTokenHeaders));
-    await world.post("/orders", fish, web);
+    await world.post("/orders", oneFishOrder, web);
     assert.deepEqual(statusAndReason(await poll), [401, "invalid-token"]);
   });
 
   test("with `--guard-sells`, sell orders still need an API key with the stock scope after the market is switched to open access", async (t) => {
-    const { world, web } = await shopFor(t, { guardsSells: true });
+    const { world, web } = await startShopWithKey(t, { guardsSells: true });
     const both = bearer((await addKey(world, "depot", "checkout", "stock")).secret);
     await setAccess(world, { kind: "open" });
     const sell = async (headers = {}) =>
-      (await world.post("/orders", { ...fish, type: "sell" }, headers)).status;
+      (await world.post("/orders", { ...oneFishOrder, type: "sell" }, headers)).status;
     assert.deepEqual([await sell(), await sell(web), await sell(both)], [401, 403, 200]);
   });
 
   test("rate limits apply separately to each buyer, each address and wrong credentials, so that other callers are still served", async (t) => {
-    const { world, key, web } = await shopFor(t, { config: { trustedProxies: ["127.0.0.0/8"] } });
+    const { world, key, web } = await startShopWithKey(t, { config: { trustedProxies: ["127.0.0.0/8"] } });
     await setAccess(world, { requestsPerBuyer: 1, requestsPerAddress: 1 });
     const read = (headers: Record<string, string>) => world.get("/stocks/1", { headers });
     const limited = async (headers: (i: number) => Record<string, string>): Promise<Answer> => {
@@ -172,7 +183,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
       }
       return assert.fail("no limit");
     };
-    const ann = await buyerOf(key, "ann");
+    const ann = await buyerTokenHeaders(key, "ann");
     const { headers } = await limited(() => ann);
     assert.deepEqual(
       ["retry-after", "ratelimit-policy", "ratelimit"].map((name) => headers.get(name)),
@@ -180,31 +191,42 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     );
     await limited((i) => ({ "x-forwarded-for": `10.0.0.${i % 250}, 192.0.2.1` }));
     await limited((i) => bearer(`wrong-${i}`));
-    const others = [await buyerOf(key, "ben"), { "x-forwarded-for": "192.0.2.2" }, {}, web, web, web];
-    assert.deepEqual(statuses(await Promise.all(others.map(read))), Array(6).fill(200));
-    assert.deepEqual(statusAndReason(await world.get("/livez", { headers: bearer("wrong") })), ok);
+    const others = [
+      await buyerTokenHeaders(key, "ben"),
+      { "x-forwarded-for": "192.0.2.2" },
+      {},
+      web,
+      web,
+      web,
+    ];
+    assert.deepEqual(sortedStatuses(await Promise.all(others.map(read))), Array(6).fill(200));
+    assert.deepEqual(statusAndReason(await world.get("/livez", { headers: bearer("wrong") })), okOutcome);
   });
 
   test("a buyer who asks to hold more units than allowed gets 429 with a RateLimit header", async (t) => {
-    const { world, key } = await shopFor(t);
-    const answer = await world.post("/holds", { ...fish, quantity: 11 }, await buyerOf(key, "ann"));
+    const { world, key } = await startShopWithKey(t);
+    const answer = await world.post(
+      "/holds",
+      { ...oneFishOrder, quantity: 11 },
+      await buyerTokenHeaders(key, "ann"),
+    );
     assert.deepEqual(statusAndReason(answer), [429, "buyer-limit"]);
     assert.equal(answer.headers.get("ratelimit"), '"held-units";r=10;t=1');
   });
 
   test("an open market ignores Authorization headers that belong to another system, such as a gateway", async (t) => {
     const world = await worldFor(t);
-    const foreign = await buyerOf({ id: 3, secret: "another system's" }, "ann");
+    const foreign = await buyerTokenHeaders({ id: 3, secret: "another system's" }, "ann");
     for (const headers of [foreign, bearer("opaque"), { authorization: "Basic YTpi" }])
-      assert.deepEqual(statusAndReason(await world.post("/orders", fish, headers)), ok);
+      assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder, headers)), okOutcome);
     while (!world.events.some((event) => event.kind === "warning" && /open.*proxy/.test(event.message)))
       await world.get("/stocks/1", { headers: { "x-forwarded-for": "192.0.2.1" } });
   });
 
   test("if the rules version is too old to store `--access`, the front-end enforces the setting itself and warns", async (t) => {
     const world = await worldFor(t, { rules: 5, token: "sesame", config: { access: "shop", run: 1 } });
-    assert.deepEqual(statusAndReason(await world.post("/orders", fish)), [401, "unauthorized"]);
-    assert.deepEqual(statusAndReason(await world.post("/orders", fish, bearer("sesame"))), ok);
+    assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder)), [401, "unauthorized"]);
+    assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder, bearer("sesame"))), okOutcome);
     assert.deepEqual(
       statusAndReason(await world.post("/keys", { name: "web", scopes: ["read"] }, localTokenHeaders)),
       [503, "unavailable"],
@@ -213,9 +235,10 @@ describe("authentication and authorization of requests", { concurrency: true }, 
   });
 
   test("the change feed and its CSV export show who made each change, and erasing a customer removes the buyer's name and notes", async (t) => {
-    const { world, key, web } = await shopFor(t, { catalogs: 1 });
-    const { id } = (await world.post("/holds", { ...fish, quantity: 2 }, await buyerOf(key, "ann"))).body
-      .data;
+    const { world, key, web } = await startShopWithKey(t, { catalogs: 1 });
+    const { id } = (
+      await world.post("/holds", { ...oneFishOrder, quantity: 2 }, await buyerTokenHeaders(key, "ann"))
+    ).body.data;
     const { number } = (await world.post(`/holds/${id}/confirm`, {}, web)).body.data;
     await world.post(
       `/orders/${number}/return`,
@@ -232,7 +255,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
       headers: { ...localTokenHeaders, "content-type": "text/csv" },
       body: "name,price,quantity\nTea,2,9\n",
     };
-    assert.deepEqual(statusAndReason(await world.get("/stocks/import?note=spring", file)), ok);
+    assert.deepEqual(statusAndReason(await world.get("/stocks/import?note=spring", file)), okOutcome);
     const feed = async (query = "") => {
       const changes = (await world.get(`/changes?${query}`, { headers: localTokenHeaders })).body
         .list as unknown as Record<string, unknown>[];

@@ -9,11 +9,18 @@ import { byDepth } from "../../../lib/depth.test-support.ts";
 import { operationRoutes } from "../../../processes/frontend/server/operations.ts";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { featureApis } from "../index.ts";
-import { addKey, bearer, buyerOf, jsonRequest, localTokenHeaders, setAccess } from "./access.test-support.ts";
+import {
+  addKey,
+  bearer,
+  buyerTokenHeaders,
+  jsonRequest,
+  localTokenHeaders,
+  setAccess,
+} from "./access.test-support.ts";
 
-const page = readFileSync(new URL("../../../../docs/access.md", import.meta.url), "utf8");
-const rows = Array.from(
-  page.matchAll(/^\| `([A-Z]+) (\/\S*)` \|(.*)\|$/gm),
+const accessDocText = readFileSync(new URL("../../../../docs/access.md", import.meta.url), "utf8");
+const permissionRows = Array.from(
+  accessDocText.matchAll(/^\| `([A-Z]+) (\/\S*)` \|(.*)\|$/gm),
   ([, method = "", path = "", cells = ""]) => {
     const [strangers = "", buyer, read, checkout, stock, fulfill] = cells
       .split("|")
@@ -30,12 +37,12 @@ const rows = Array.from(
 test("the permissions table in docs/access.md lists every route", () => {
   const routes = [...featureApis.flatMap(({ routes }) => routes), ...operationRoutes];
   assert.deepEqual(
-    [...new Set(rows.map(({ method, path }) => `${method} ${path.replace(/\?.*/, "")}`))].sort(),
+    [...new Set(permissionRows.map(({ method, path }) => `${method} ${path.replace(/\?.*/, "")}`))].sort(),
     routes.map(({ method, path }) => `${method} ${path.replace("{items}", "items")}`).sort(),
   );
 });
 
-const markets = [
+const accessSetups = [
   { kind: "open", hasToken: false, strangers: ["private", "shop", "open", "no token"] },
   { kind: "open", hasToken: true, strangers: ["private", "shop", "open"] },
   { kind: "shop", hasToken: false, strangers: ["private", "shop"] },
@@ -46,7 +53,7 @@ const markets = [
 // These tests run one at a time. Their markets share a thread, so one that renders a page could make another's read
 // time out.
 describe("each kind of caller may call exactly the routes that the table in docs/access.md allows", () => {
-  for (const { kind, hasToken, strangers } of byDepth(markets.slice(3, 4), markets)) {
+  for (const { kind, hasToken, strangers } of byDepth(accessSetups.slice(3, 4), accessSetups)) {
     test(`every route enforces its documented permissions with ${kind} access, ${hasToken ? "with" : "without"} BAZAAR_TOKEN`, async (t) => {
       const world = await worldFor(t, {
         ...(hasToken && { token: "sesame" }),
@@ -58,7 +65,7 @@ describe("each kind of caller may call exactly the routes that the table in docs
       const checkout = await addKey(world, "checkout");
       const callers = {
         stranger: {},
-        buyer: await buyerOf(checkout, "ann"),
+        buyer: await buyerTokenHeaders(checkout, "ann"),
         read: bearer((await addKey(world, "read")).secret),
         checkout: bearer(checkout.secret),
         stock: bearer((await addKey(world, "stock")).secret),
@@ -69,7 +76,7 @@ describe("each kind of caller may call exactly the routes that the table in docs
       };
       await setAccess(world, { kind, requestsPerBuyer: 0, requestsPerAddress: 0 });
       const wrong: string[] = [];
-      for (const [i, row] of rows.entries()) {
+      for (const [i, row] of permissionRows.entries()) {
         // Use a malformed body or id, so that the request changes nothing. It is refused only after the permission
         // check.
         const path = row.path.replace(":name", "FishCo").replace(/:\w+/, "x");

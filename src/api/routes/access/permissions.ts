@@ -5,27 +5,27 @@ import type { Actor } from "../../../market/changes/actor.ts";
 import type { AccessRule } from "../../http/request/caller.ts";
 import { type Problem, problem } from "../../http/request/problem.ts";
 
-const tokenMissing = problem(
+const tokenMissingProblem = problem(
   "unauthorized",
   "This call needs the cluster's token. Send it as Authorization: Bearer <token>.",
 );
-const keyMissing = problem(
+const keyMissingProblem = problem(
   "unauthorized",
   "This call needs a key, or a buyer's token if the call is open to buyers. Send it as Authorization: Bearer <secret>.",
 );
-const adminMissing = problem(
+const adminKeyMissingProblem = problem(
   "unauthorized",
   "This call needs a key with the scope admin, or BAZAAR_TOKEN. On the market's machine, use `bazaar key` or `bazaar access`.",
 );
-export const tokenWrong = problem(
+export const wrongTokenProblem = problem(
   "invalid-token",
   "This cluster does not accept the token. Send a key's secret, a buyer's token with the key's id as kid, or the value of BAZAAR_TOKEN.",
 );
-const signerInvalid = problem(
+const signingKeyInvalidProblem = problem(
   "invalid-token",
   "The API key that signed this buyer's token was revoked or suspended. Get a new token from the shop.",
 );
-const notForBuyers = problem(
+const notForBuyersProblem = problem(
   "forbidden",
   "A buyer may not make this call. Make it from the shop's server, with the shop's key.",
 );
@@ -36,13 +36,13 @@ export function strangerPermissionProblem(
   hasToken: boolean,
 ): Problem | undefined {
   if (strangers === "private" || (strangers === "shop" && kind !== "private")) return undefined;
-  if (strangers === "never") return keys === "any" ? keyMissing : adminMissing;
-  if (kind !== "open") return keyMissing;
-  return strangers === "tokenless" && hasToken ? tokenMissing : undefined;
+  if (strangers === "never") return keys === "any" ? keyMissingProblem : adminKeyMissingProblem;
+  if (kind !== "open") return keyMissingProblem;
+  return strangers === "tokenless" && hasToken ? tokenMissingProblem : undefined;
 }
 
 /** Returns the error for an API key that is revoked or suspended, or undefined if the key is active. */
-function statusProblem(key: KeyRow | undefined): Problem | undefined {
+function keyStatusProblem(key: KeyRow | undefined): Problem | undefined {
   if (key?.status === "active") return undefined;
   const why =
     key?.status === "suspended"
@@ -60,8 +60,8 @@ export function keyPermissionProblem(
   { buyer }: Actor,
   key: KeyRow | undefined,
 ): Problem | undefined {
-  if (key?.status !== "active") return buyer === undefined ? statusProblem(key) : signerInvalid;
-  if (buyer !== undefined) return allow.buyers ? undefined : notForBuyers;
+  if (key?.status !== "active") return buyer === undefined ? keyStatusProblem(key) : signingKeyInvalidProblem;
+  if (buyer !== undefined) return allow.buyers ? undefined : notForBuyersProblem;
   const { keys: needed } = allow;
   if (needed === "any" || key.scopes.some((scope) => scope === "admin" || needed.includes(scope)))
     return undefined;

@@ -3,9 +3,9 @@ import { describe, type TestContext, test } from "node:test";
 import { parseItem } from "../../../client/parse.ts";
 import { parseSale } from "../../../client/parse-sales.ts";
 import type { WorldOptions } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
-import { openPage } from "../live/page.test-support.ts";
-import { addKey, buyerOf, localTokenHeaders, setAccess } from "./access.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { openLiveStream } from "../live/page.test-support.ts";
+import { addKey, buyerTokenHeaders, localTokenHeaders, setAccess } from "./access.test-support.ts";
 
 type Headers = Record<string, string>;
 
@@ -13,7 +13,7 @@ type Headers = Record<string, string>;
  * Starts a market that requires API keys and has a cache. Its product "Air" has the hidden variant "Secret" and the
  * visible variant "Plain".
  */
-async function closedShop(t: TestContext, options?: WorldOptions) {
+async function startShopWithHiddenItem(t: TestContext, options?: WorldOptions) {
   const prepare: WorldOptions["prepare"] = (replica) => {
     replica.leases.remainingMs = 600_000;
   };
@@ -21,7 +21,7 @@ async function closedShop(t: TestContext, options?: WorldOptions) {
   const variant = { quantity: 5, topic: "shoes", product: "Air" };
   const { id } = await shop.add("Secret", { ...variant, sku: "s-1", options: { size: "1" }, hidden: true });
   await shop.add("Plain", { ...variant, options: { size: "2" } });
-  const buyer = await buyerOf(await addKey(shop.world, "checkout"), "ann");
+  const buyer = await buyerTokenHeaders(await addKey(shop.world, "checkout"), "ann");
   await setAccess(shop.world, { kind: "shop", requestsPerBuyer: 0, requestsPerAddress: 0 });
   const admin = (request: string, body?: object) => shop.ok(request, body, localTokenHeaders);
   const read = async (path: string, headers: Headers = {}) =>
@@ -35,7 +35,7 @@ async function closedShop(t: TestContext, options?: WorldOptions) {
 
 describe("hidden items and hidden sales figures", { concurrency: true }, () => {
   test("no read shows a hidden item to strangers or buyers, even after an admin's request has filled the cache", async (t) => {
-    const { id, buyer, admin, read, warm, send, ok, refused } = await closedShop(t);
+    const { id, buyer, admin, read, warm, send, ok, refused } = await startShopWithHiddenItem(t);
     await admin("POST /stocks", {
       name: "Secret draft",
       priceMinor: 1,
@@ -76,9 +76,9 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
   });
 
   test("a buyer cannot hold a hidden item, which appears not to exist, but keeps units held before it was hidden", async (t) => {
-    const { id, buyer, admin, send, ok, refused } = await closedShop(t);
+    const { id, buyer, admin, send, ok, refused } = await startShopWithHiddenItem(t);
     await admin("POST /sales", { name: "drop", items: ["Secret"] });
-    const hold = await ok("POST /holds", linesOf({ Plain: 2 }), buyer);
+    const hold = await ok("POST /holds", bodyWithLines({ Plain: 2 }), buyer);
     const change = `PATCH /holds/${hold.id}`;
     for (const request of ["POST /holds", change, "POST /waiting-list"]) {
       for (const quantity of [1, 11]) {
@@ -86,7 +86,7 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
           JSON.stringify(
             await send(
               request,
-              request === change ? linesOf({ [name]: quantity }) : { name, quantity },
+              request === change ? bodyWithLines({ [name]: quantity }) : { name, quantity },
               buyer,
             ),
           );
@@ -96,13 +96,13 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
     for (const item of [{ id }, { sku: "s-1" }])
       await refused("item-not-found", "POST /holds", { lines: [{ ...item, quantity: 1 }] }, buyer);
     await admin("PATCH /stocks/Plain", { hidden: true });
-    await refused("item-not-found", change, linesOf({ Plain: 3 }), buyer);
-    await ok(change, linesOf({ Plain: 1 }), buyer);
+    await refused("item-not-found", change, bodyWithLines({ Plain: 3 }), buyer);
+    await ok(change, bodyWithLines({ Plain: 1 }), buyer);
     await admin(`POST /holds/${hold.id}/confirm`, { version: 2 });
   });
 
   test("a buyer on the waiting list of a hidden item gets the offer only once the item is visible", async (t) => {
-    const { buyer, admin, ok } = await closedShop(t);
+    const { buyer, admin, ok } = await startShopWithHiddenItem(t);
     const { id } = await ok("POST /waiting-list", { name: "Plain", quantity: 6 }, buyer);
     for (const [hidden, status] of [
       [true, "waiting"],
@@ -114,12 +114,12 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
   });
 
   test("a buyer can buy a bundle that contains a hidden item, and no reply to the buyer names that item", async (t) => {
-    const { buyer, admin, ok, read, refused } = await closedShop(t);
+    const { buyer, admin, ok, read, refused } = await startShopWithHiddenItem(t);
     await admin("POST /stocks", { name: "Box", priceMinor: 1, uses: [{ name: "Secret", units: 2 }] });
     const hold = () =>
-      ok("POST /holds", linesOf({ Box: 1 }), { ...buyer, "idempotency-key": "the-first-box-of-ann" });
+      ok("POST /holds", bodyWithLines({ Box: 1 }), { ...buyer, "idempotency-key": "the-first-box-of-ann" });
     const [made, repeated] = [await hold(), await hold()];
-    const short = await refused("insufficient-stock", "POST /holds", linesOf({ Box: 2 }), buyer);
+    const short = await refused("insufficient-stock", "POST /holds", bodyWithLines({ Box: 2 }), buyer);
     assert.deepEqual([short.name, short.requested, short.available, short.held], ["Box", 2, 1, 1]);
     assert.doesNotMatch(JSON.stringify([made, repeated, short, await read("/holds", buyer)]), /Secret/);
     const { number } = await admin(`POST /holds/${made.id}/confirm`, {});
@@ -130,7 +130,7 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
   });
 
   test("a cached bundle no longer names one of its component items once that item or its product is hidden", async (t) => {
-    const { admin, read, warm } = await closedShop(t);
+    const { admin, read, warm } = await startShopWithHiddenItem(t);
     await admin("POST /stocks", { name: "Box", topic: "sets", priceMinor: 1, uses: [{ name: "Plain" }] });
     const paths = ["/stocks/Box", "/stocks?topic=sets"];
     for (const edit of ["PATCH /stocks/Plain", "PATCH /product-groups/Air"])
@@ -142,8 +142,8 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
   });
 
   test("the live stock stream omits hidden items for strangers, and a stranger's stream ends when an open market begins to require API keys", async (t) => {
-    const { world, admin, refused } = await closedShop(t);
-    const open = (headers?: Headers) => openPage(`${world.url}/live?product=Air`, headers);
+    const { world, admin, refused } = await startShopWithHiddenItem(t);
+    const open = (headers?: Headers) => openLiveStream(`${world.url}/live?product=Air`, headers);
     const [own, strangers] = [await open(localTokenHeaders), await open()];
     assert.equal((await own.next())?.items.length, 2);
     assert.equal((await strangers.next())?.items.length, 1);
@@ -159,7 +159,9 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
   });
 
   test("with hideSalesFigures, strangers and buyers see no sales figures, even in replies from the cache", async (t) => {
-    const { world, buyer, admin, read, warm, ok, refused } = await closedShop(t, { dialect: "flask" });
+    const { world, buyer, admin, read, warm, ok, refused } = await startShopWithHiddenItem(t, {
+      dialect: "flask",
+    });
     await admin("POST /sales", { name: "drop", items: ["Plain"] });
     const figures = /volume|unitsSold|admitted|buyers/;
     const paths = [

@@ -6,7 +6,7 @@ test("a client may burst one second's worth of requests, and is then limited to 
   for (const rate of [1, 3, 7, 100]) {
     const limit = new RateLimit();
     const taken = (client: string, nowMs: number): number =>
-      Array.from({ length: 200 }).filter(() => limit.take(client, rate, nowMs)).length;
+      Array.from({ length: 200 }).filter(() => limit.tryAdmit(client, rate, nowMs)).length;
     assert.equal(taken("ann", 123_456_789.1), rate);
     assert.equal(taken("ben", 123_456_789.1), rate);
     let later = 0;

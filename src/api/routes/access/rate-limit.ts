@@ -4,24 +4,24 @@ import { RecentMap } from "./recent-map.ts";
 
 const windowMs = 1_000;
 /** The limiter tracks at most twice this many clients. If more call within one second, some get a fresh allowance. */
-const clientsMax = 100_000;
+const trackedClientsMax = 100_000;
 
 export class RateLimit {
   /** When each client's allowance is fully replenished: at most `windowMs` after its last request. */
-  readonly #wholeAtMs = new RecentMap<number>(clientsMax);
-  #ageAtMs = 0;
+  readonly #replenishedAtMs = new RecentMap<number>(trackedClientsMax);
+  #nextGenerationAtMs = 0;
 
   /** Counts a request and returns true, or returns false if it exceeds the limit. A `perSecond` of 0 means no limit. */
-  take(client: string, perSecond: number, nowMs: number): boolean {
+  tryAdmit(client: string, perSecond: number, nowMs: number): boolean {
     if (perSecond === 0) return true;
-    if (nowMs >= this.#ageAtMs) {
-      this.#wholeAtMs.age();
-      this.#ageAtMs = nowMs + windowMs;
+    if (nowMs >= this.#nextGenerationAtMs) {
+      this.#replenishedAtMs.startNewGeneration();
+      this.#nextGenerationAtMs = nowMs + windowMs;
     }
-    const spentMs = Math.max(0, (this.#wholeAtMs.get(client) ?? 0) - nowMs) + windowMs / perSecond;
+    const spentMs = Math.max(0, (this.#replenishedAtMs.get(client) ?? 0) - nowMs) + windowMs / perSecond;
     // The tolerance allows for floating-point error in the sum.
     if (spentMs > windowMs + 1e-6) return false;
-    this.#wholeAtMs.set(client, nowMs + spentMs);
+    this.#replenishedAtMs.set(client, nowMs + spentMs);
     return true;
   }
 }

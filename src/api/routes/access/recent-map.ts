@@ -3,26 +3,26 @@
  * dropped.
  */
 export class RecentMap<Value> {
-  readonly #generationMax: number;
-  #current = new Map<string, Value>();
-  #earlier = new Map<string, Value>();
+  readonly #generationSizeMax: number;
+  #currentGeneration = new Map<string, Value>();
+  #previousGeneration = new Map<string, Value>();
 
   constructor(generationMax: number) {
-    this.#generationMax = generationMax;
+    this.#generationSizeMax = generationMax;
   }
 
   get(key: string): Value | undefined {
-    return this.#current.get(key) ?? this.#earlier.get(key);
+    return this.#currentGeneration.get(key) ?? this.#previousGeneration.get(key);
   }
 
   set(key: string, value: Value): void {
-    if (this.#current.size >= this.#generationMax) this.age();
-    this.#current.set(key, value);
+    if (this.#currentGeneration.size >= this.#generationSizeMax) this.startNewGeneration();
+    this.#currentGeneration.set(key, value);
   }
 
   /** Drops the older generation of entries, and begins a new one. */
-  age(): void {
-    this.#earlier = this.#current;
-    this.#current = new Map();
+  startNewGeneration(): void {
+    this.#previousGeneration = this.#currentGeneration;
+    this.#currentGeneration = new Map();
   }
 }

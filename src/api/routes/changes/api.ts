@@ -7,18 +7,18 @@ import { route } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { anyChange, array, data, integer, reply, string } from "../../http/schemas/replies.ts";
 import {
-  eventSchemas,
-  fulfillment,
+  fulfillmentFields,
+  orderEventSchemas,
   orderInPath,
   orderReply,
   returnDestinationFields,
-  returnedUnits,
+  returnedUnitsFields,
 } from "../orders/schemas.ts";
 import { ChangeReads, changeFilters } from "./change-reads.ts";
 import { exportMovements } from "./export-movements.ts";
 import { readOrderHistory } from "./order-history.ts";
 
-const listRoute = route("GET /changes", {
+const listChangesRoute = route("GET /changes", {
   summary:
     "Everything that changed the market, oldest first, each change once. The feed has no end: to continue, send `next` as `after`.",
   allow: allowOperators("read"),
@@ -29,7 +29,7 @@ const listRoute = route("GET /changes", {
   handle: (call, reads: ChangeReads) => reads.list(call),
 });
 
-const historyRoute = route("GET /orders/:number/history", {
+const orderHistoryRoute = route("GET /orders/:number/history", {
   summary:
     "The changes of the feed that concern one order, oldest first, such as its placing, fulfillments, refunds, returns and cancellation.",
   allow: allowOperators("read", "checkout"),
@@ -48,19 +48,19 @@ const originalChangeSchema = reply(
   },
   {
     order: orderReply,
-    returned: reply({ number: integer, ...returnedUnits }, returnDestinationFields),
-    ...eventSchemas["order-refunded"],
-    ...eventSchemas["refund-reversed"],
+    returned: reply({ number: integer, ...returnedUnitsFields }, returnDestinationFields),
+    ...orderEventSchemas["order-refunded"],
+    ...orderEventSchemas["refund-reversed"],
     fulfillment: reply(
       { number: integer, id: integer },
-      { lines: fulfillment.lines, location: string, tracking: string },
+      { lines: fulfillmentFields.lines, location: string, tracking: string },
     ),
   },
 );
 
 export const api = featureApi({
   start: (context) => new ChangeReads(context, context.lease, context.pages),
-  routes: [withExport(listRoute, periodParameters, exportMovements), historyRoute],
+  routes: [withExport(listChangesRoute, periodParameters, exportMovements), orderHistoryRoute],
   changes: {
     "change-carried": {
       original: describe(

@@ -13,9 +13,11 @@ interface Change {
 }
 
 const world = shareWorld({ replicas: 3 });
-const fish = { name: "FishCo", quantity: 2 };
+const fishOrder = { name: "FishCo", quantity: 2 };
 
-async function changes(query: string): Promise<{ readonly found: readonly Change[]; readonly next: string }> {
+async function readChangesPage(
+  query: string,
+): Promise<{ readonly found: readonly Change[]; readonly next: string }> {
   const response = await fetch(`${world.url}/changes?${query}`);
   const body = (await response.json()) as { data: readonly Change[]; next: string };
   assert.equal(response.status, 200, JSON.stringify(body));
@@ -23,10 +25,10 @@ async function changes(query: string): Promise<{ readonly found: readonly Change
 }
 
 /** Reads all changes after a position, page by page. */
-async function all(query: string, after = "0"): Promise<readonly Change[]> {
+async function readAllChanges(query: string, after = "0"): Promise<readonly Change[]> {
   const found: Change[] = [];
   for (let next = after; ; ) {
-    const page = await changes(`${query}&after=${next}`);
+    const page = await readChangesPage(`${query}&after=${next}`);
     found.push(...page.found);
     if (page.found.length === 0) return found;
     next = page.next;
@@ -34,27 +36,29 @@ async function all(query: string, after = "0"): Promise<readonly Change[]> {
 }
 
 test("the change feed lists every change once and in order, and can be filtered by item", async () => {
-  await world.post("/orders", fish);
-  await world.post("/orders", { ...fish, type: "sell", quantity: 7 });
+  await world.post("/orders", fishOrder);
+  await world.post("/orders", { ...fishOrder, type: "sell", quantity: 7 });
   await world.post("/orders/0/cancel", {});
   await world.post("/stocks", { name: "New", priceMinor: 5, quantity: 9 });
-  await fetch(`${world.url}/stocks/FishCo`, { method: "PATCH", body: '{"delta":-3}', headers: json });
-  const found = await all("limit=2");
+  await fetch(`${world.url}/stocks/FishCo`, { method: "PATCH", body: '{"delta":-3}', headers: jsonHeaders });
+  const found = await readAllChanges("limit=2");
   assert.deepEqual(
     found.map(({ kind }) => kind),
     ["order-placed", "order-placed", "order-cancelled", "item-added", "item-changed"],
   );
   assert.equal(new Set(found.map(({ id }) => id)).size, found.length);
-  const moved = (await all("name=fishco")).flatMap(({ stock }) => stock.map(({ quantity }) => quantity));
+  const moved = (await readAllChanges("name=fishco")).flatMap(({ stock }) =>
+    stock.map(({ quantity }) => quantity),
+  );
   assert.deepEqual(moved, [-2, 7, 2, -3]);
-  assert.deepEqual(await all("name=MenhirCo"), []);
-  world.market.looksAt = 1;
+  assert.deepEqual(await readAllChanges("name=MenhirCo"), []);
+  world.market.scannedRowsMax = 1;
   assert.deepEqual(
-    await all("name=New"),
+    await readAllChanges("name=New"),
     found.slice(3, 4),
     "the front-end continues a search that was cut short",
   );
-  world.market.looksAt = Number.POSITIVE_INFINITY;
+  world.market.scannedRowsMax = Number.POSITIVE_INFINITY;
 });
 
 test("filtering the change feed by an unknown item name gets 404 rather than an empty page", async () => {
@@ -65,20 +69,20 @@ test("filtering the change feed by an unknown item name gets 404 rather than an 
   ]);
 });
 
-const json = { "Content-Type": "application/json" };
+const jsonHeaders = { "Content-Type": "application/json" };
 
 test("a long poll returns the next change, or an empty page when it times out", async () => {
-  const { next } = await changes("after=999999&limit=1");
+  const { next } = await readChangesPage("after=999999&limit=1");
   assert.equal(next, "999999", "a position that is not reached yet is kept");
-  const last = (await changes("")).next;
-  const waiting = changes(`after=${last}&wait=30`);
-  const { number } = (await world.post("/orders", fish)).body.data;
+  const last = (await readChangesPage("")).next;
+  const waiting = readChangesPage(`after=${last}&wait=30`);
+  const { number } = (await world.post("/orders", fishOrder)).body.data;
   const { found } = await waiting;
   assert.deepEqual(
     found.map(({ id }) => id.split("-").slice(1).join("-")),
     [`order-placed-${number}`],
   );
-  const end = await changes(`after=${(await changes("")).next}&wait=1`);
+  const end = await readChangesPage(`after=${(await readChangesPage("")).next}&wait=1`);
   assert.deepEqual(end.found, []);
 });
 

@@ -18,18 +18,18 @@ import {
   freshnessAt,
   type ReadServices,
   uncachedHeaders,
-  whenCurrent,
+  withLinearizableFreshness,
 } from "../../http/reads/read-services.ts";
 import { allowOperators, recheckPermission } from "../../http/request/caller.ts";
 import {
+  addPositionHeader,
   type NodeHttpContext,
-  reject,
+  rejectRequest,
   respond,
   respondProblem,
-  withPosition,
 } from "../../http/request/http-context.ts";
-import { changeLimits } from "../../http/request/limits.ts";
-import { changesLost, itemNotFound, tooManyLists } from "../../http/request/problem.ts";
+import { changeFeedLimits } from "../../http/request/limits.ts";
+import { feedPositionLost, itemNotFound, tooManyLists } from "../../http/request/problem.ts";
 import { isDisconnected } from "../../http/request/unread-replies.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
@@ -54,13 +54,13 @@ export const changeFilters = {
   ),
   wait: parameter(
     "Seconds to wait for the next change if there is none.",
-    queryInteger(0, changeLimits.waitSeconds),
+    queryInteger(0, changeFeedLimits.waitSeconds),
   ),
 };
 
 type ChangesQuery = Extract<ListQuery, { kind: "changes" }>;
 
-interface ChangesRead {
+interface PendingChangesRead {
   readonly http: NodeHttpContext;
   readonly query: ChangesQuery;
   /**
@@ -72,20 +72,20 @@ interface ChangesRead {
 export class ChangeReads {
   readonly #services: ReadServices;
   readonly #lease: HeldLease;
-  readonly #pages: ListRenderer;
-  #reading = 0;
-  #stopping = false;
+  readonly #pageRenderer: ListRenderer;
+  #activeReadCount = 0;
+  #isStopping = false;
   #isDraining = false;
 
   constructor(services: ReadServices, lease: HeldLease, pages: ListRenderer) {
     this.#services = services;
     this.#lease = lease;
-    this.#pages = pages;
+    this.#pageRenderer = pages;
   }
 
   /** Ends the long polls for a shutdown: each soon gets an empty page. */
   stop(): void {
-    this.#stopping = true;
+    this.#isStopping = true;
   }
 
   setDraining(isDraining: boolean): void {
@@ -96,11 +96,11 @@ export class ChangeReads {
     const { after = 0, limit = requestLimits.pageDefault, name: item, wait = 0 } = query;
     const { restorations } = this.#services;
     if (isLostPosition(restorations, after))
-      return reject(http, changesLost(after, lastSurvivingPosition(restorations, after)));
-    if (this.#reading >= changeLimits.concurrent) return respondProblem(http, tooManyLists);
-    this.#reading++;
-    http.onAnswered = () => this.#reading--;
-    return this.#readFirst({
+      return rejectRequest(http, feedPositionLost(after, lastSurvivingPosition(restorations, after)));
+    if (this.#activeReadCount >= changeFeedLimits.concurrent) return respondProblem(http, tooManyLists);
+    this.#activeReadCount++;
+    http.onAnswered = () => this.#activeReadCount--;
+    return this.#startRead({
       http,
       query: { kind: "changes", after, limit, withinMs: 0, ...(item !== undefined && { item }) },
       waitUntilMs: http.startedMs + wait * 1_000,
@@ -108,21 +108,21 @@ export class ChangeReads {
   }
 
   /** Starts the read at a position that includes every change that was acknowledged before the request arrived. */
-  #readFirst(read: ChangesRead): void {
-    whenCurrent(this.#services, this.#lease, (freshness) => {
+  #startRead(read: PendingChangesRead): void {
+    withLinearizableFreshness(this.#services, this.#lease, (freshness) => {
       if (freshness === undefined) failRead(read.http, linearizable);
-      else this.#ask(read, freshness);
+      else this.#requestPage(read, freshness);
     });
   }
 
-  #ask(read: ChangesRead, freshness: Freshness): void {
+  #requestPage(read: PendingChangesRead, freshness: Freshness): void {
     const { replicas, now } = this.#services;
     const deadlineMs = now() + orderTimes.readDeadlineMs;
     const query = { ...read.query, withinMs: orderTimes.readDeadlineMs };
-    replicas.askList(query, freshness, deadlineMs, (found) => this.#answer(read, freshness, found));
+    replicas.askList(query, freshness, deadlineMs, (found) => this.#handlePage(read, freshness, found));
   }
 
-  #answer(read: ChangesRead, freshness: Freshness, found: ReadResult): void {
+  #handlePage(read: PendingChangesRead, freshness: Freshness, found: ReadResult): void {
     const { http, query } = read;
     const waitUntilMs = this.#waitUntilMs(read);
     if (found.kind === "failed") return failRead(http, linearizable);
@@ -130,25 +130,28 @@ export class ChangeReads {
       if (query.item === undefined) return failRead(http, linearizable);
       // No item has this name, perhaps because it was renamed. An empty page would wrongly say that nothing has
       // changed.
-      return respondProblem(http, itemNotFound(query.item), withPosition([], found.position));
+      return respondProblem(http, itemNotFound(query.item), addPositionHeader([], found.position));
     }
     const next = position(found.next);
     const isEmpty = found.rows[0] === 0;
     const nowMs = this.#services.now();
-    const mayWait = !this.#stopping && !isDisconnected(http);
+    const mayWait = !this.#isStopping && !isDisconnected(http);
     if (isEmpty && mayWait) {
       const rest = { ...read, query: { ...query, after: next } };
       // The replica stopped searching before the end of the feed, so ask it to continue.
-      if (next < found.position && nowMs < Math.max(waitUntilMs, http.startedMs + changeLimits.continueMs))
-        return this.#ask(rest, freshness);
-      if (nowMs < waitUntilMs) return this.#awaitNext(rest, next);
+      if (
+        next < found.position &&
+        nowMs < Math.max(waitUntilMs, http.startedMs + changeFeedLimits.continueMs)
+      )
+        return this.#requestPage(rest, freshness);
+      if (nowMs < waitUntilMs) return this.#waitForNextPosition(rest, next);
     }
-    return this.#show(http, found.rows, next);
+    return this.#sendPage(http, found.rows, next);
   }
 
-  #waitUntilMs({ http, waitUntilMs }: ChangesRead): number {
+  #waitUntilMs({ http, waitUntilMs }: PendingChangesRead): number {
     return this.#isDraining
-      ? Math.min(waitUntilMs, http.startedMs + changeLimits.drainingWaitMs)
+      ? Math.min(waitUntilMs, http.startedMs + changeFeedLimits.drainingWaitMs)
       : waitUntilMs;
   }
 
@@ -156,23 +159,23 @@ export class ChangeReads {
    * Waits until a replica's position passes `seen`, and then reads again. The leader adds a tick command every second
    * even without changes, so the wait is short.
    */
-  #awaitNext(read: ChangesRead, seen: Position): void {
+  #waitForNextPosition(read: PendingChangesRead, seen: Position): void {
     const { replicas, now } = this.#services;
     const freshness = freshnessAt(position(seen + 1));
     const deadlineMs = Math.min(this.#waitUntilMs(read), now() + orderTimes.readDeadlineMs);
     replicas.ask({ kind: "position" }, freshness, "replica", deadlineMs, ({ kind }) => {
-      if (kind === "rows") this.#ask(read, freshness);
-      else if (now() < this.#waitUntilMs(read) && !this.#stopping) this.#awaitNext(read, seen);
-      else this.#show(read.http, emptyRows, seen);
+      if (kind === "rows") this.#requestPage(read, freshness);
+      else if (now() < this.#waitUntilMs(read) && !this.#isStopping) this.#waitForNextPosition(read, seen);
+      else this.#sendPage(read.http, emptyRows, seen);
     });
   }
 
-  #show(http: NodeHttpContext, rows: Uint8Array, next: Position): void {
-    void this.#pages.render({ rows, next }).then(async (page) => {
+  #sendPage(http: NodeHttpContext, rows: Uint8Array, next: Position): void {
+    void this.#pageRenderer.render({ rows, next }).then(async (page) => {
       if (page === undefined) return failRead(http, linearizable);
       const lacking = await recheckPermission(http.caller, allowOperators("read"));
       if (lacking !== undefined) return respondProblem(http, lacking);
-      return respond(http, 200, page, withPosition(uncachedHeaders(this.#services, http, false), next));
+      return respond(http, 200, page, addPositionHeader(uncachedHeaders(this.#services, http, false), next));
     });
   }
 }

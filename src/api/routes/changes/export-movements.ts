@@ -4,16 +4,16 @@ import type { JournalChange } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
 import { boolean } from "../../../lib/codec.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
-import { personalRow } from "../../../market/changes/erased-rows.ts";
+import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { returnedMovements } from "../../../market/changes/order-changes.ts";
 import type { StockMovement } from "../../../market/items/item-stock.ts";
 import { integritySince } from "../../../market/versions.ts";
 import type { ExportTable } from "../../http/exports/export-table.ts";
 import type { Period } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";
-import { csvLine } from "../../spreadsheets/cells/csv-table.ts";
+import { formatCsvLine } from "../../spreadsheets/cells/csv-table.ts";
 
-const movementFields = [
+const movementColumns = [
   ...["position", "at", "kind", "item_id", "item", "sku", "quantity", "held"],
   ...["order_number", "reference", "customer", "returned", "key", "key_id", "buyer", "note"],
 ] as const;
@@ -27,15 +27,16 @@ export async function* exportMovements(
 ): AsyncGenerator<string, void> {
   const hasPlaces = format === "jsonl" || (await reads.hasLocations());
   const ships =
-    format === "jsonl" || (await reads.rows({ kind: "export-columns" }, boolean, integritySince))[1];
+    format === "jsonl" ||
+    (await reads.readFeatureRows({ kind: "export-columns" }, boolean, integritySince))[1];
   const fields = [
-    ...movementFields,
+    ...movementColumns,
     ...(hasPlaces ? ["location", "aside"] : []),
     ...(ships ? ["committed"] : []),
   ];
-  if (format === "csv") yield csvLine(fields);
+  if (format === "csv") yield formatCsvLine(fields);
   for await (const rows of reads.changes(period)) {
-    const moved = rows.flatMap(movementsOf);
+    const moved = rows.flatMap(toMovementRows);
     const items = await reads.itemsWithIds(new Set(moved.map(({ id }) => id)));
     const texts = moved.map(
       ({ id, position, at, kind, quantity, held, returned, about, by, note, location, aside, committed }) => {
@@ -55,7 +56,7 @@ export async function* exportMovements(
           ...(hasPlaces ? [location, aside] : []),
           committed,
         ];
-        if (format === "csv") return csvLine(all.slice(0, fields.length));
+        if (format === "csv") return formatCsvLine(all.slice(0, fields.length));
         return `${JSON.stringify(Object.fromEntries(fields.map((field, i) => [field, all[i]])))}\n`;
       },
     );
@@ -63,11 +64,11 @@ export async function* exportMovements(
   }
 }
 
-function movementsOf(row: ChangeRow<JournalChange>) {
+function toMovementRows(row: ChangeRow<JournalChange>) {
   const { position, at, changes } = row;
   return changes.flatMap((change) => {
-    const about = subjectOf(change);
-    return movedUnits(change).map((movement) => ({
+    const about = findOrderAndCustomer(change);
+    return movementsWithReturns(change).map((movement) => ({
       ...movement,
       position,
       at,
@@ -82,7 +83,9 @@ function movementsOf(row: ChangeRow<JournalChange>) {
  * Lists a change's stock movements, with the units returned. A return that is written off changes no stock, but is
  * listed anyway, because a shop's accounts need it with its date.
  */
-function movedUnits(change: JournalChange): readonly (StockMovement & { readonly returned: number })[] {
+function movementsWithReturns(
+  change: JournalChange,
+): readonly (StockMovement & { readonly returned: number })[] {
   if (change.kind !== "units-returned")
     return schema.movements(change).map((movement) => ({ ...movement, returned: 0 }));
   return change.lines.flatMap((line) => {
@@ -98,13 +101,13 @@ function movedUnits(change: JournalChange): readonly (StockMovement & { readonly
   });
 }
 
-interface Subject {
+interface OrderAndCustomer {
   readonly number?: number;
   readonly reference?: string;
   readonly customer?: string;
 }
 
-function subjectOf(change: JournalChange): Subject {
+function findOrderAndCustomer(change: JournalChange): OrderAndCustomer {
   if ("order" in change && typeof change.order === "number") return { number: change.order };
-  return personalRow(schema, change) ?? {};
+  return personalRowOf(schema, change) ?? {};
 }

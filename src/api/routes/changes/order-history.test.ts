@@ -11,7 +11,7 @@ interface Change {
   readonly returned?: { readonly number: number };
 }
 
-const read = async (path: string) => (await world.get(path)).body.data as unknown as readonly Change[];
+const readChanges = async (path: string) => (await world.get(path)).body.data as unknown as readonly Change[];
 
 test("GET /orders/:number/history returns exactly that order's changes from the feed, even if they span several pages", async () => {
   const fish = { name: "FishCo", quantity: 5 };
@@ -23,15 +23,15 @@ test("GET /orders/:number/history returns exactly that order's changes from the 
   await world.post("/orders/0/return", one);
   await world.post("/orders/1/return", { ...one, restock: false });
   await world.post("/orders/1/cancel", { note: "by telephone" });
-  const expected = (await read("/changes")).filter(
+  const expected = (await readChanges("/changes")).filter(
     ({ order, returned }) => (order ?? returned)?.number === 1,
   );
   assert.deepEqual(
     expected.map(({ kind, note }) => note ?? kind),
     ["order-placed", "too small", "units-returned", "by telephone"],
   );
-  assert.deepEqual(await read("/orders/1/history"), expected);
-  world.market.looksAt = 1;
-  assert.deepEqual(await read("/orders/1/history"), expected);
+  assert.deepEqual(await readChanges("/orders/1/history"), expected);
+  world.market.scannedRowsMax = 1;
+  assert.deepEqual(await readChanges("/orders/1/history"), expected);
   assert.deepEqual(statusAndReason(await world.get("/orders/2/history")), [404, "order-not-found"]);
 });

@@ -10,8 +10,13 @@ import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { renderChanges } from "../../http/pages/render-change-page.ts";
-import { failReadWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
-import { reject, respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
+import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
+import {
+  addPositionHeader,
+  rejectRequest,
+  respondData,
+  respondProblem,
+} from "../../http/request/http-context.ts";
 import { orderNotFound, problem, replicasTooOld } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 
@@ -24,29 +29,32 @@ const historyKinds: ReadonlySet<string> = new Set([
   ...eventChanges.map(({ name }) => name),
 ]);
 
-const historyUnavailable = problem("unavailable", "No replica could answer in time. Try again shortly.");
+const historyUnavailableProblem = problem(
+  "unavailable",
+  "No replica could answer in time. Try again shortly.",
+);
 
 export function readOrderHistory({ context, http, parameter: order }: Call<OrderNumber>): void {
-  if (!context.replicas.understand(protocolSince.reports)) return reject(http, replicasTooOld);
+  if (!context.replicas.understand(protocolSince.reports)) return rejectRequest(http, replicasTooOld);
   const shown: string[] = [];
   const readPage = (freshness: Freshness, after: number, deadlineMs: number): void => {
     const withinMs = orderTimes.readDeadlineMs;
     const query = { kind: "changes", order, after, limit: requestLimits.pageMax, withinMs } as const;
     context.replicas.askList(query, freshness, deadlineMs, (found) => {
-      const page = found.kind === "rows" ? renderPage(context.renderer, order, found.rows) : undefined;
-      if (found.kind === "failed" || page === undefined) return failReadWith(http, historyUnavailable);
+      const page = found.kind === "rows" ? renderHistoryPage(context.renderer, order, found.rows) : undefined;
+      if (found.kind === "failed" || page === undefined) return failReadWith(http, historyUnavailableProblem);
       shown.push(...page);
       const { next, position } = found;
       if (next !== undefined && next < position) return readPage(freshness, next, deadlineMs);
-      const headers = withPosition(uncachedHeaders(context, http, false), position);
+      const headers = addPositionHeader(uncachedHeaders(context, http, false), position);
       return next === undefined
         ? respondProblem(http, orderNotFound(order), headers)
         : respondData(http, `[${shown.join()}]`, headers);
     });
   };
-  return whenCurrent(context, context.lease, (freshness) =>
+  return withLinearizableFreshness(context, context.lease, (freshness) =>
     freshness === undefined
-      ? failReadWith(http, historyUnavailable)
+      ? failReadWith(http, historyUnavailableProblem)
       : readPage(freshness, 0, context.now() + orderTimes.readDeadlineMs),
   );
 }
@@ -55,7 +63,11 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
  * Renders an order's changes in one page as JSON. Returns undefined if the rows are damaged, which is treated like a
  * timeout.
  */
-function renderPage(renderer: Renderer, order: OrderNumber, rows: Uint8Array): readonly string[] | undefined {
+function renderHistoryPage(
+  renderer: Renderer,
+  order: OrderNumber,
+  rows: Uint8Array,
+): readonly string[] | undefined {
   try {
     // An exchange returns units of one order and places another. The return must appear only in the first order's
     // history.

@@ -8,23 +8,23 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { schema } from "../../../app/schema.ts";
 import type { OrderNumber, Position } from "../../../lib/units.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
-import { personalRow } from "../../../market/changes/erased-rows.ts";
+import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { customerKeysSince } from "../../../market/versions.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import type { ReadServices } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { hasRules } from "../../http/request/has-rules.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
+  addPositionHeader,
   type NodeHttpContext,
   respondData,
   respondProblem,
-  withPosition,
 } from "../../http/request/http-context.ts";
-import { changeLimits, listLimits } from "../../http/request/limits.ts";
+import { changeFeedLimits, listLimits } from "../../http/request/limits.ts";
 import { outcomeUnknown, problem, readTimedOut } from "../../http/request/problem.ts";
-import { actorOf, route } from "../../http/route.ts";
+import { actorForCommands, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { text } from "../../http/schemas/fields.ts";
 import { annotate, describe, field, mustBe, object, optional } from "../../http/schemas/reader.ts";
@@ -32,7 +32,7 @@ import { array, data, integer, reply, string } from "../../http/schemas/replies.
 import { allDigits } from "../../http/schemas/url.ts";
 import { submitCommand } from "../../http/writes/submit-command.ts";
 
-interface Request {
+interface ErasureRequest {
   readonly customer: string;
   readonly after: number;
 }
@@ -49,18 +49,18 @@ interface CustomerRecords {
   readonly position: Position;
 }
 
-const cursor = field({ type: "string", pattern: allDigits.source }, (value) =>
+const erasureCursor = field({ type: "string", pattern: allDigits.source }, (value) =>
   typeof value === "string" && allDigits.test(value) && Number.isSafeInteger(Number(value))
     ? Number(value)
     : mustBe("the value of the next field in an earlier reply", value),
 );
 
-const notAdmitted = problem(
+const permissionRevokedProblem = problem(
   "unauthorized",
   "The caller's permission was revoked while the request was in progress. Nothing happened.",
 );
 
-const request = object("this request", { customer: text, after: optional(cursor) });
+const erasureRequestSchema = object("this request", { customer: text, after: optional(erasureCursor) });
 
 export const api = featureApi({
   routes: [
@@ -69,7 +69,7 @@ export const api = featureApi({
         "Erase a customer's name and references from everything that has them, and end their offers. While the reply has `next`, send the request again with it as `after`.",
       allow: allowOperators(),
       since: 4,
-      body: annotate(request, { examples: [{ customer: "c-1093" }] }),
+      body: annotate(erasureRequestSchema, { examples: [{ customer: "c-1093" }] }),
       reply: data(
         reply(
           { orders: integer },
@@ -85,7 +85,7 @@ export const api = featureApi({
       hasPosition: true,
       errors: ["outcome-unknown"],
       handle: ({ context, http, body: { customer, after = 0 } }) =>
-        void forget(context, http, { customer, after }),
+        void eraseCustomer(context, http, { customer, after }),
     }),
   ],
   changes: {
@@ -99,15 +99,15 @@ export const api = featureApi({
   },
 });
 
-async function forget(
+async function eraseCustomer(
   context: RouteContext,
   http: NodeHttpContext,
-  { customer, after }: Request,
+  { customer, after }: ErasureRequest,
 ): Promise<void> {
-  const comparesKeys = hasRules(context.replicas.rules, customerKeysSince);
+  const comparesKeys = hasRulesVersion(context.replicas.rules, customerKeysSince);
   // Older rules versions erase only records whose customer matches exactly, not other spellings of the same customer.
   const isErased = (row: PersonalRow): boolean => comparesKeys || row.customer === customer;
-  const found = await search(context, { customer, after }, isErased).catch((error: unknown) => {
+  const found = await findCustomerRecords(context, { customer, after }, isErased).catch((error: unknown) => {
     if (error instanceof TableUnavailable) return undefined;
     throw error;
   });
@@ -116,23 +116,23 @@ async function forget(
   let { position } = found;
   // A table may name the customer even if no change in the feed does, so the first request always submits an erasure.
   if (orders.size + changes.size > 0 || after === 0) {
-    const by = actorOf(context, http);
+    const by = actorForCommands(context, http);
     const command = { customer, orders: [...orders], changes: [...changes], ...(by && { by }) };
     const done = await submitCommand(context, { kind: "forget-customer", ...command });
-    if (done?.kind === "refused") return respondProblem(http, notAdmitted);
+    if (done?.kind === "refused") return respondProblem(http, permissionRevokedProblem);
     if (done?.kind !== "done") return respondProblem(http, outcomeUnknown);
     position = done.position;
-    if (context.replicas.hasWork) await sleep(changeLimits.freshMs);
+    if (context.replicas.hasWork) await sleep(changeFeedLimits.freshMs);
   }
   const erased = { orders: orders.size, ...(unshipped.length > 0 && { unshipped }), next: next?.toString() };
-  return respondData(http, JSON.stringify(erased), withPosition([], position));
+  return respondData(http, JSON.stringify(erased), addPositionHeader([], position));
 }
 
 /**
  * Finds which of these orders still have units to ship. `numbers` is ascending, and includes all of the customer's
  * shippable orders in its range.
  */
-async function unshippedAmong(
+async function findUnshippedOrders(
   reads: TableReads,
   customer: string,
   numbers: readonly OrderNumber[],
@@ -143,9 +143,9 @@ async function unshippedAmong(
   return (await reads.ordersBetween(open, first, last + 1)).map(({ order }) => order.number);
 }
 
-async function search(
+async function findCustomerRecords(
   services: ReadServices,
-  { customer, after }: Request,
+  { customer, after }: ErasureRequest,
   isErased: (row: PersonalRow) => boolean,
 ): Promise<CustomerRecords> {
   const reads = await TableReads.open(services);
@@ -155,11 +155,11 @@ async function search(
   const untilMs = services.now() + listLimits.continueMs;
   let next: number | undefined = after;
   while (next !== undefined && orders.size + changes.size === 0 && services.now() < untilMs) {
-    const page = await reads.changesOf(customer, next, requestLimits.erasedRows);
+    const page = await reads.readCustomerChanges(customer, next, requestLimits.erasedRows);
     next = page.next;
     for (const row of page.rows) {
       for (const change of row.changes) {
-        const personal = personalRow(schema, change);
+        const personal = personalRowOf(schema, change);
         if (personal === undefined || !isErased(personal)) continue;
         if (change.kind === "order-placed" || change.kind === "order-cancelled")
           orders.add(change.order.number);
@@ -169,7 +169,7 @@ async function search(
       }
     }
   }
-  const unshipped = await unshippedAmong(reads, customer, shipping);
+  const unshipped = await findUnshippedOrders(reads, customer, shipping);
   // Changes made during the erasure may still name the customer, so ask for one more request if anything was found.
   const { position } = reads;
   return {

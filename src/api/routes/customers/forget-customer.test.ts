@@ -5,17 +5,17 @@ import { shopFor } from "../../../processes/frontend/testing/shop.test-support.t
 
 const world = shareWorld();
 
-interface Part {
+interface ErasureReply {
   readonly orders: number;
   readonly next?: string;
 }
 
-async function forget(customer: string): Promise<readonly Part[]> {
-  const parts: Part[] = [];
+async function eraseCustomerFully(customer: string): Promise<readonly ErasureReply[]> {
+  const parts: ErasureReply[] = [];
   for (let after: string | undefined = "0"; after !== undefined; after = parts.at(-1)?.next) {
     const { status, body } = await world.post("/customers/forget", { customer, after });
     assert.equal(status, 200);
-    parts.push((body as unknown as { readonly data: Part }).data);
+    parts.push((body as unknown as { readonly data: ErasureReply }).data);
   }
   return parts;
 }
@@ -25,9 +25,9 @@ test("a customer is erased over several requests, until no record names them", a
   for (const customer of names)
     await world.post("/orders", { name: "FishCo", quantity: 1, customer, reference: `for ${customer}` });
   await world.post("/orders/0/cancel", {});
-  world.market.looksAt = 2;
-  const parts = await forget("Ann");
-  world.market.looksAt = Number.POSITIVE_INFINITY;
+  world.market.scannedRowsMax = 2;
+  const parts = await eraseCustomerFully("Ann");
+  world.market.scannedRowsMax = Number.POSITIVE_INFINITY;
   assert.ok(parts.length > 2, "the market searched a little at a time");
   assert.equal(
     parts.reduce((sum, { orders }) => sum + orders, 0),
@@ -37,7 +37,7 @@ test("a customer is erased over several requests, until no record names them", a
   const shown = JSON.stringify([(await world.get("/orders")).body, (await world.get("/changes")).body]);
   assert.doesNotMatch(shown, /Ann/);
   assert.match(shown, /for Bob/);
-  assert.deepEqual(await forget("Ann"), [{ orders: 0 }]);
+  assert.deepEqual(await eraseCustomerFully("Ann"), [{ orders: 0 }]);
 });
 
 test("the reply to erasing a customer lists that customer's orders that still have units to ship", async (t) => {

@@ -10,15 +10,20 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readRows } from "../../http/reads/decoding.ts";
-import { failRead, listBody, readCurrent, uncachedHeaders } from "../../http/reads/read-services.ts";
-import { allowOperators, allowScopesOrOpenMarket, audienceOf } from "../../http/request/caller.ts";
-import { hasRules } from "../../http/request/has-rules.ts";
 import {
-  reject,
+  failRead,
+  renderListPage,
+  serveLinearizableQuery,
+  uncachedHeaders,
+} from "../../http/reads/read-services.ts";
+import { allowOperators, allowScopesOrOpenMarket, callerAudience } from "../../http/request/caller.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
+import {
+  addPositionHeader,
+  rejectRequest,
   respond,
   respondData,
   respondProblem,
-  withPosition,
 } from "../../http/request/http-context.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
 import { isVisibleToCaller, otherCustomerProblem } from "../../http/request/own-customer.ts";
@@ -27,19 +32,25 @@ import { route, submit } from "../../http/route.ts";
 import { object, optional, type ValuesOf } from "../../http/schemas/reader.ts";
 import { data, integer, namedSchema, page, reply } from "../../http/schemas/replies.ts";
 import { freshnessParameters } from "../../http/schemas/url.ts";
-import { explainRefusal } from "../../http/writes/change-result.ts";
+import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
-import { quantityFacts } from "../items/refusals.ts";
+import { quantityErrorFields } from "../items/refusals.ts";
 import { orderCounter } from "../orders/api.ts";
-import { restock, writeOffUnlessRestocked } from "../orders/restock.ts";
-import { placedOrder } from "../orders/schemas.ts";
-import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
-import { addedUnitsLimit, holdLimits, type Limits, longestHold, secondsWithoutToken } from "./limits.ts";
+import { restockField, writeOffUnlessRestocked } from "../orders/restock.ts";
+import { placedOrderReply } from "../orders/schemas.ts";
+import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
+import {
+  addedUnitsTimeLimit,
+  buyerHoldSecondsMax,
+  type HoldLimits,
+  longestHoldSeconds,
+  readHoldLimits,
+} from "./limits.ts";
 import { findRecordedHold } from "./recorded-hold.ts";
 import { completeReplayedHold } from "./replayed-hold.ts";
 import {
-  bulkRelease,
-  confirmation,
+  bulkReleaseBody,
+  confirmationBody,
   holdChange,
   holdFilters,
   holdInPath,
@@ -48,7 +59,7 @@ import {
 } from "./schemas.ts";
 import { settleHold } from "./settle-hold.ts";
 
-const secondsByDefault = 600;
+const defaultHoldSeconds = 600;
 
 function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash128>): void {
   context.lookups.run({
@@ -60,16 +71,16 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
     inOldState: ({ end }) => (end === undefined ? "unusable" : "final"),
     answer({ row, position, aged }) {
       const show = (found: HoldRow | undefined): void => {
-        const headers = withPosition(uncachedHeaders(context, http, aged), position);
+        const headers = addPositionHeader(uncachedHeaders(context, http, aged), position);
         if (found === undefined || !isVisibleToCaller(http, found))
-          respondProblem(http, explainRefusal(context, { reason: "hold-not-found" }), headers);
-        else respondData(http, renderHold(found, context.renderer.for(audienceOf(http.caller))), headers);
+          respondProblem(http, refusalToProblem(context, { reason: "hold-not-found" }), headers);
+        else respondData(http, renderHold(found, context.renderer.for(callerAudience(http.caller))), headers);
       };
       // Only the shop's own callers may make a replica search its on-disk journal for a hold that is no longer in
       // memory.
       const isSearched =
         row === undefined &&
-        hasRules(context.replicas.rules, salesSince) &&
+        hasRulesVersion(context.replicas.rules, salesSince) &&
         http.caller.lacks(allowOperators("read", "checkout")) === undefined;
       if (!isSearched) return show(row);
       return findRecordedHold(context, http, hold, position, (found) =>
@@ -81,15 +92,15 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
 
 function listHolds({ context, http, query }: Call<undefined, ValuesOf<typeof holdFilters>>): void {
   const foreign = otherCustomerProblem(http, query.customer);
-  if (foreign !== undefined) return reject(http, foreign);
+  if (foreign !== undefined) return rejectRequest(http, foreign);
   const { limit = requestLimits.pageDefault, after = 0, ...filter } = query;
   const { buyer } = http.caller.actor ?? {};
   const show = (rows: readonly HoldRow[], more: boolean): string =>
-    listBody(
+    renderListPage(
       rows,
       more,
       limit,
-      (hold) => renderHold(hold, context.renderer.for(audienceOf(http.caller))),
+      (hold) => renderHold(hold, context.renderer.for(callerAudience(http.caller))),
       ({ position }) => position,
     );
   const holds = {
@@ -99,33 +110,33 @@ function listHolds({ context, http, query }: Call<undefined, ValuesOf<typeof hol
     after,
     limit: limit + 1,
   } as const;
-  return readCurrent(context, http, holds, holdRow, show, (to, body, headers) =>
+  return serveLinearizableQuery(context, http, holds, holdRow, show, (to, body, headers) =>
     respond(to, 200, body, headers),
   );
 }
 
-const counter: ChangeCounter = {
+const holdCounter: ChangeCounter = {
   name: "bazaar_holds_total",
   help: "Answered requests to make, change, extend or release holds, by outcome. A confirmation counts as an order.",
 };
 
-const routes: readonly Route<Limits>[] = [
+const routes: readonly Route<HoldLimits>[] = [
   route("POST /holds", {
-    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. It takes the lines of an order to buy, and \`expiresIn\` seconds, by default ${secondsByDefault}. Without the market's token a hold lasts ${secondsWithoutToken} seconds at most, extensions included.`,
+    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. It takes the lines of an order to buy, and \`expiresIn\` seconds, by default ${defaultHoldSeconds}. Without the market's token a hold lasts ${buyerHoldSecondsMax} seconds at most, extensions included.`,
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     isDirect: true,
     body: newHold,
     reply: data(holdReply),
-    errors: [invalidTicket],
-    changes: { commands: ["hold"], counter },
-    handle(call, limits: Limits) {
-      const ticksMax = longestHold(call, limits, call.body.seconds);
-      if (typeof ticksMax !== "number") return reject(call.http, ticksMax);
+    errors: [invalidTicketError],
+    changes: { commands: ["hold"], counter: holdCounter },
+    handle(call, limits: HoldLimits) {
+      const ticksMax = longestHoldSeconds(call, limits, call.body.seconds);
+      if (typeof ticksMax !== "number") return rejectRequest(call.http, ticksMax);
       const foreign = otherCustomerProblem(call.http, call.body.order.customer);
-      if (foreign !== undefined) return reject(call.http, foreign);
+      if (foreign !== undefined) return rejectRequest(call.http, foreign);
       const order = withAdmission(call.context, call.body.order);
-      if ("status" in order) return reject(call.http, order);
-      const { seconds: ticks = Math.min(secondsByDefault, ticksMax) } = call.body;
+      if ("status" in order) return rejectRequest(call.http, order);
+      const { seconds: ticks = Math.min(defaultHoldSeconds, ticksMax) } = call.body;
       return submit(call, {
         kind: "hold",
         ...order,
@@ -149,9 +160,9 @@ const routes: readonly Route<Limits>[] = [
       "Release the active holds that match all given conditions, oldest first, up to 2,000 lines or one withdrawn offer at once. If some remain, send the request again, with a new key.",
     allow: allowOperators("checkout"),
     since: stockSince,
-    body: bulkRelease,
+    body: bulkReleaseBody,
     reply: data(namedSchema("ReleasedHolds", reply({ released: integer, remaining: integer }))),
-    changes: { commands: ["release-holds"], counter },
+    changes: { commands: ["release-holds"], counter: holdCounter },
     handle(call) {
       const { note, restock: isRestocked, ...filter } = call.body;
       submit(call, { kind: "release-holds", ...filter, ...writeOffUnlessRestocked(isRestocked) }, { note });
@@ -174,25 +185,25 @@ const routes: readonly Route<Limits>[] = [
     parameter: holdInPath,
     body: holdChange,
     reply: data(holdReply),
-    errors: [invalidTicket],
-    changes: { commands: ["extend-hold", "change-hold", "annotate-hold"], counter },
-    handle(call, limits: Limits) {
+    errors: [invalidTicketError],
+    changes: { commands: ["extend-hold", "change-hold", "annotate-hold"], counter: holdCounter },
+    handle(call, limits: HoldLimits) {
       const { body, parameter: hold } = call;
       if (body.metadata !== undefined)
         return submit(call, { kind: "annotate-hold", hold, metadata: body.metadata });
       if ("lines" in body) {
         const change = withAdmission(call.context, body);
-        if ("status" in change) return reject(call.http, change);
+        if ("status" in change) return rejectRequest(call.http, change);
         return submit(call, {
           kind: "change-hold",
           hold,
           ...change,
-          ...addedUnitsLimit(call),
+          ...addedUnitsTimeLimit(call),
           unitsMax: limits.unitsMax,
         });
       }
-      const ticksMax = longestHold(call, limits, body.seconds);
-      if (typeof ticksMax !== "number") return reject(call.http, ticksMax);
+      const ticksMax = longestHoldSeconds(call, limits, body.seconds);
+      if (typeof ticksMax !== "number") return rejectRequest(call.http, ticksMax);
       return submit(call, {
         kind: "extend-hold",
         hold,
@@ -206,13 +217,13 @@ const routes: readonly Route<Limits>[] = [
       "Release a hold, which returns its units to the stock. Only the scope `checkout` may write them off instead.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     parameter: holdInPath,
-    body: object("a release", { restock }),
+    body: object("a release", { restock: restockField }),
     reply: data(holdReply),
-    changes: { commands: ["release-hold"], counter },
+    changes: { commands: ["release-hold"], counter: holdCounter },
     handle(call) {
       const { http, body, parameter: hold } = call;
       const refused = body.restock === false ? http.caller.lacks(allowOperators("checkout")) : undefined;
-      if (refused !== undefined) return reject(http, refused);
+      if (refused !== undefined) return rejectRequest(http, refused);
       return submit(call, { kind: "release-hold", hold, ...writeOffUnlessRestocked(body.restock) });
     },
   }),
@@ -222,13 +233,13 @@ const routes: readonly Route<Limits>[] = [
     allow: allowScopesOrOpenMarket("checkout"),
     parameter: holdInPath,
     isDirect: true,
-    body: confirmation,
-    reply: data(placedOrder),
+    body: confirmationBody,
+    reply: data(placedOrderReply),
     changes: { commands: ["confirm-hold", "settle-hold"], counter: orderCounter },
     handle(call) {
       const { ifExpired, version, adjustments = [], metadata, ...others } = call.body;
       const refused = adjustments.length > 0 ? call.http.caller.lacks(allowOperators("checkout")) : undefined;
-      if (refused !== undefined) return reject(call.http, refused);
+      if (refused !== undefined) return rejectRequest(call.http, refused);
       // Omit version 1, which is the default, so that older rules versions can still decode the command.
       const request = {
         hold: call.parameter,
@@ -247,7 +258,7 @@ const routes: readonly Route<Limits>[] = [
 const endedHoldRefusal = { status: 409, isFinal: true } as const;
 
 export const api = featureApi({
-  start: holdLimits,
+  start: readHoldLimits,
   routes,
   replies: {
     hold: { show: ({ hold }, { renderer }) => renderHold(hold, renderer), complete: completeReplayedHold },
@@ -290,7 +301,7 @@ export const api = featureApi({
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message({ ticks }, { hasToken }) {
         const why = hasToken
-          ? ` Without the market's token, holds last ${secondsWithoutToken} seconds at most.`
+          ? ` Without the market's token, holds last ${buyerHoldSecondsMax} seconds at most.`
           : "";
         return `These units can be held for ${ticks} seconds from now at most.${why}`;
       },
@@ -306,7 +317,7 @@ export const api = featureApi({
     "hold-too-large": {
       status: 409,
       meaning: "A hold cannot have so many units.",
-      facts: quantityFacts,
+      facts: quantityErrorFields,
       message: ({ requested, available }) =>
         `A hold can have ${available} units at most in this market, not ${requested}.`,
     },

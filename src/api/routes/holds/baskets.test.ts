@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-import { addKey, buyerOf, localTokenHeaders, setAccess } from "../access/access.test-support.ts";
+import { addKey, buyerTokenHeaders, localTokenHeaders, setAccess } from "../access/access.test-support.ts";
 
-const priced = ({ lines }: { lines: Record<string, unknown>[] }): string[] =>
+const describeLines = ({ lines }: { lines: Record<string, unknown>[] }): string[] =>
   lines.map(({ name, quantity, priceMinor }) => `${quantity} ${name} at ${priceMinor}`);
 
 describe("holds with several lines (baskets)", { concurrency: true }, () => {
@@ -12,29 +12,33 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
     const { ok, refused, add, quantities } = await shopFor(t);
     await add("Tea", { quantity: 5 });
     const { id } = await ok("POST /holds", { name: "Tea", quantity: 2 });
-    assert.deepEqual(priced(await ok(`PATCH /holds/${id}`, linesOf({ Tea: 3 }))), ["3 Tea at 100"]);
+    assert.deepEqual(describeLines(await ok(`PATCH /holds/${id}`, bodyWithLines({ Tea: 3 }))), [
+      "3 Tea at 100",
+    ]);
     await ok("PATCH /stocks/Tea", { priceMinor: 150 });
-    const more = await ok(`PATCH /holds/${id}`, linesOf({ Tea: 4 }));
+    const more = await ok(`PATCH /holds/${id}`, bodyWithLines({ Tea: 4 }));
     assert.deepEqual(
-      [priced(more), more.totalMinor, more.version, more.name],
+      [describeLines(more), more.totalMinor, more.version, more.name],
       [["3 Tea at 100", "1 Tea at 150"], 450, 3, undefined],
     );
     const short = await refused(
       "insufficient-stock",
       `PATCH /holds/${id}`,
-      linesOf({ Tea: 1, FishCo: 1_000_000 }),
+      bodyWithLines({ Tea: 1, FishCo: 1_000_000 }),
     );
     assert.deepEqual([short.line, await ok(`GET /holds/${id}`)], [1, more]);
     const { requested, available, held } = await refused(
       "insufficient-stock",
       `PATCH /holds/${id}`,
-      linesOf({ Tea: 6 }),
+      bodyWithLines({ Tea: 6 }),
     );
     assert.deepEqual([requested, available, held], [6, 5, undefined]);
-    assert.equal((await ok(`PATCH /holds/${id}`, linesOf({ Tea: 4 }))).version, 3);
+    assert.equal((await ok(`PATCH /holds/${id}`, bodyWithLines({ Tea: 4 }))).version, 3);
     await ok("PATCH /stocks/Tea", { retired: true });
-    await refused("item-retired", `PATCH /holds/${id}`, linesOf({ Tea: 5 }));
-    assert.deepEqual(priced(await ok(`PATCH /holds/${id}`, linesOf({ Tea: 1 }))), ["1 Tea at 100"]);
+    await refused("item-retired", `PATCH /holds/${id}`, bodyWithLines({ Tea: 5 }));
+    assert.deepEqual(describeLines(await ok(`PATCH /holds/${id}`, bodyWithLines({ Tea: 1 }))), [
+      "1 Tea at 100",
+    ]);
     assert.deepEqual(await quantities("Tea"), [4]);
   });
 
@@ -43,7 +47,10 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
     await add("Tea", { quantity: 3 });
     await ok("POST /holds", { name: "Tea", quantity: 1 });
     const { id } = await ok("POST /holds", { name: "Tea", quantity: 2 });
-    assert.equal((await refused("insufficient-stock", `PATCH /holds/${id}`, linesOf({ Tea: 3 }))).held, 1);
+    assert.equal(
+      (await refused("insufficient-stock", `PATCH /holds/${id}`, bodyWithLines({ Tea: 3 }))).held,
+      1,
+    );
   });
 
   test("a hold can swap one variant for another even if their shared stock is sold out and the customer is at the purchase limit", async (t) => {
@@ -51,23 +58,23 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
     await add("Hall", { quantity: 1 });
     for (const name of ["Adult", "Child"]) await add(name, { product: "Ticket", uses: [{ name: "Hall" }] });
     await ok("PATCH /product-groups/Ticket", { maxPerCustomer: 1 });
-    const { id } = await ok("POST /holds", { ...linesOf({ Adult: 1 }), customer: "ann" });
-    await ok(`PATCH /holds/${id}`, linesOf({ Child: 1 }));
+    const { id } = await ok("POST /holds", { ...bodyWithLines({ Adult: 1 }), customer: "ann" });
+    await ok(`PATCH /holds/${id}`, bodyWithLines({ Child: 1 }));
     await ok("PATCH /stocks/Hall", { delta: 5 });
-    await refused("customer-limit", `PATCH /holds/${id}`, linesOf({ Child: 1, Adult: 1 }));
+    await refused("customer-limit", `PATCH /holds/${id}`, bodyWithLines({ Child: 1, Adult: 1 }));
     await ok(`DELETE /holds/${id}`);
-    await ok("POST /orders", { ...linesOf({ Adult: 1 }), customer: "ann" });
+    await ok("POST /orders", { ...bodyWithLines({ Adult: 1 }), customer: "ann" });
   });
 
   test("a hold cannot grow beyond a purchase limit that was set after the hold was created", async (t) => {
     const { ok, refused } = await shopFor(t);
-    const { id } = await ok("POST /holds", { ...linesOf({ FishCo: 1 }), customer: "ann" });
+    const { id } = await ok("POST /holds", { ...bodyWithLines({ FishCo: 1 }), customer: "ann" });
     await ok("PATCH /stocks/FishCo", { maxPerCustomer: 3 });
-    await refused("customer-limit", `PATCH /holds/${id}`, linesOf({ FishCo: 4 }));
-    await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 2 }));
+    await refused("customer-limit", `PATCH /holds/${id}`, bodyWithLines({ FishCo: 4 }));
+    await ok(`PATCH /holds/${id}`, bodyWithLines({ FishCo: 2 }));
     await ok(`POST /holds/${id}/confirm`, { version: 2 });
     assert.equal(
-      (await refused("customer-limit", "POST /orders", { ...linesOf({ FishCo: 2 }), customer: "ann" }))
+      (await refused("customer-limit", "POST /orders", { ...bodyWithLines({ FishCo: 2 }), customer: "ann" }))
         .available,
       1,
     );
@@ -78,22 +85,22 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
     await ok("POST /locations", { name: "north" });
     await ok("PATCH /stocks/FishCo", { delta: 2, location: "north" });
     const { id } = await ok("POST /holds", {
-      ...linesOf({ FishCo: 1 }),
+      ...bodyWithLines({ FishCo: 1 }),
       from: ["north", "default"],
       split: false,
     });
-    await refused("insufficient-stock", `PATCH /holds/${id}`, linesOf({ FishCo: 3 }));
-    assert.deepEqual((await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 2 }))).lines[0].from, [
+    await refused("insufficient-stock", `PATCH /holds/${id}`, bodyWithLines({ FishCo: 3 }));
+    assert.deepEqual((await ok(`PATCH /holds/${id}`, bodyWithLines({ FishCo: 2 }))).lines[0].from, [
       { location: "north", quantity: 2 },
     ]);
   });
 
   test("confirming an edited hold is refused unless the request has the hold's current version and no wrong total", async (t) => {
     const { ok, refused, world } = await shopFor(t);
-    const { id, totalMinor } = await ok("POST /holds", linesOf({ FishCo: 1 }));
+    const { id, totalMinor } = await ok("POST /holds", bodyWithLines({ FishCo: 1 }));
     await refused("hold-changed", `POST /holds/${id}/confirm`, { totalMinor: totalMinor - 1 });
-    await ok(`PATCH /holds/${id}`, { ...linesOf({ FishCo: 10 }), version: 1 });
-    await refused("hold-changed", `PATCH /holds/${id}`, { ...linesOf({ FishCo: 5 }), version: 1 });
+    await ok(`PATCH /holds/${id}`, { ...bodyWithLines({ FishCo: 10 }), version: 1 });
+    await refused("hold-changed", `PATCH /holds/${id}`, { ...bodyWithLines({ FishCo: 5 }), version: 1 });
     for (const body of [{}, { version: 1 }, { totalMinor: 10 * totalMinor }, { version: 2, totalMinor }])
       assert.equal((await refused("hold-changed", `POST /holds/${id}/confirm`, body)).version, 2);
     await ok(`POST /holds/${id}/confirm`, { version: 2, totalMinor: 10 * totalMinor });
@@ -139,50 +146,53 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
         config: { access: "shop", run: 1 },
         longestHold: 14 * 86_400,
       });
-      const ann = await buyerOf(await addKey(world, "web", "checkout"), "ann");
+      const ann = await buyerTokenHeaders(await addKey(world, "web", "checkout"), "ann");
       await setAccess(world, { secondsPerItem });
-      const long = `PATCH /holds/${(await ok("POST /holds", linesOf({ FishCo: 1 }), ann)).id}`;
+      const long = `PATCH /holds/${(await ok("POST /holds", bodyWithLines({ FishCo: 1 }), ann)).id}`;
       const { expiresAt } = await ok(long, { expiresIn: 13 * 86_400 }, localTokenHeaders);
-      assert.partialDeepStrictEqual(await refused("hold-cannot-grow", long, linesOf({ FishCo: 10 }), ann), {
-        secondsLeft,
-      });
-      await ok(long, linesOf({ FishCo: 3 }), localTokenHeaders);
-      assert.equal((await ok(long, linesOf({ FishCo: 2 }), ann)).expiresAt, expiresAt);
-      await refused("hold-cannot-grow", long, linesOf({ FishCo: 3 }), ann);
+      assert.partialDeepStrictEqual(
+        await refused("hold-cannot-grow", long, bodyWithLines({ FishCo: 10 }), ann),
+        {
+          secondsLeft,
+        },
+      );
+      await ok(long, bodyWithLines({ FishCo: 3 }), localTokenHeaders);
+      assert.equal((await ok(long, bodyWithLines({ FishCo: 2 }), ann)).expiresAt, expiresAt);
+      await refused("hold-cannot-grow", long, bodyWithLines({ FishCo: 3 }), ann);
 
       await ok("POST /stocks", { name: "Rare", priceMinor: 1, quantity: 0 }, localTokenHeaders);
       await ok("POST /stocks", { name: "Socks", priceMinor: 1, quantity: 9 }, localTokenHeaders);
       const offer = `PATCH /holds/${(await ok("POST /waiting-list", { name: "Rare" }, ann)).id}`;
       await ok("PATCH /stocks/Rare", { delta: 1 }, localTokenHeaders);
       for (const Socks of [1, 2]) {
-        const changed = await ok(offer, linesOf({ Rare: 1, Socks }), ann);
+        const changed = await ok(offer, bodyWithLines({ Rare: 1, Socks }), ann);
         assert.equal(Date.parse(changed.expiresAt) - Date.parse(changed.at), 1_000 * secondsLeft);
       }
       await ok(offer, { expiresIn: 86_400 }, localTokenHeaders);
-      await refused("hold-cannot-grow", offer, linesOf({ Rare: 1, Socks: 3 }), ann);
+      await refused("hold-cannot-grow", offer, bodyWithLines({ Rare: 1, Socks: 3 }), ann);
     });
 
   test("an anonymous caller cannot add units to a hold that the shop has extended beyond 15 minutes", async (t) => {
     const { ok, refused } = await shopFor(t, { token: "the-shop-s-token" });
-    const change = `PATCH /holds/${(await ok("POST /holds", { ...linesOf({ FishCo: 1 }), expiresIn: 900 })).id}`;
-    await ok(change, linesOf({ FishCo: 2 }));
+    const change = `PATCH /holds/${(await ok("POST /holds", { ...bodyWithLines({ FishCo: 1 }), expiresIn: 900 })).id}`;
+    await ok(change, bodyWithLines({ FishCo: 2 }));
     await ok(change, { expiresIn: 86_400 }, localTokenHeaders);
-    await refused("hold-cannot-grow", change, linesOf({ FishCo: 3 }));
+    await refused("hold-cannot-grow", change, bodyWithLines({ FishCo: 3 }));
   });
 
   test("a buyer cannot edit or list another buyer's hold, and cannot enlarge their own beyond the limit on held units", async (t) => {
     const { ok, refused, world } = await shopFor(t, { config: { access: "shop", run: 1 } });
     const key = await addKey(world, "web", "checkout");
-    const [ann, bob] = [await buyerOf(key, "ann"), await buyerOf(key, "bob")];
+    const [ann, bob] = [await buyerTokenHeaders(key, "ann"), await buyerTokenHeaders(key, "bob")];
     await setAccess(world, { unitsPerBuyer: 3, secondsPerItem: 100 });
     const { id } = await ok("POST /holds", { lines: [{ id: 2, quantity: 2 }], expiresIn: 100 }, ann);
-    await refused("hold-not-found", `PATCH /holds/${id}`, linesOf({ FishCo: 1 }), bob);
+    await refused("hold-not-found", `PATCH /holds/${id}`, bodyWithLines({ FishCo: 1 }), bob);
     assert.deepEqual(
       [(await ok("GET /holds", undefined, ann)).length, await ok("GET /holds", undefined, bob)],
       [1, []],
     );
-    await refused("buyer-limit", `PATCH /holds/${id}`, linesOf({ FishCo: 4 }), ann);
-    await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 3 }), ann);
+    await refused("buyer-limit", `PATCH /holds/${id}`, bodyWithLines({ FishCo: 4 }), ann);
+    await ok(`PATCH /holds/${id}`, bodyWithLines({ FishCo: 3 }), ann);
     await ok(`POST /holds/release`, { ids: [id] }, localTokenHeaders);
     const again = await ok("POST /holds", { lines: [{ id: 2, quantity: 1 }], expiresIn: 100 }, ann);
     assert.ok(

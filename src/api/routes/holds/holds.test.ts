@@ -7,15 +7,21 @@ import {
   type Answer,
   shareWorld,
   statusAndReason,
-  under,
   until,
   type World,
+  withIdempotencyKey,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
-const fish = { name: "FishCo", quantity: 1 };
+const oneFishOrder = { name: "FishCo", quantity: 1 };
 
-function send(world: World, method: string, path: string, body?: unknown, headers = {}): Promise<Answer> {
+function sendRequest(
+  world: World,
+  method: string,
+  path: string,
+  body?: unknown,
+  headers = {},
+): Promise<Answer> {
   const json = { "content-type": "application/json" };
   return world.get(path, {
     method,
@@ -25,11 +31,11 @@ function send(world: World, method: string, path: string, body?: unknown, header
 }
 
 /** Advances the market's clock by this many seconds. */
-function pass(world: World, seconds: number): void {
+function advanceClock(world: World, seconds: number): void {
   world.market.submit(Array.from({ length: seconds }, () => encodeCommand({ kind: "tick" })));
 }
 
-async function stockOf(world: World, name: string): Promise<readonly number[]> {
+async function readStockCounts(world: World, name: string): Promise<readonly number[]> {
   const { quantity, held, volume } = (await world.get(`/stocks/${name}`)).body.data;
   return [quantity, held, volume];
 }
@@ -38,65 +44,65 @@ describe("the life cycle of a hold", () => {
   const world = shareWorld();
 
   test("a hold takes its units out of stock, and confirming it creates an order at the held price", async () => {
-    const [quantity = 0] = await stockOf(world, "BoarCo");
+    const [quantity = 0] = await readStockCounts(world, "BoarCo");
     const basket = { name: "boarco", quantity: 3, customer: "Ada", reference: "basket" };
     const held = await world.post("/holds", { ...basket, expiresIn: 60 });
     const { id, status, expiresAt, at, ...facts } = held.body.data;
     assert.deepEqual([held.status, status, facts.name, facts.total], [200, "active", "BoarCo", 85.77]);
     assert.match(id, /^[0-9a-f]{32}$/);
     assert.equal(Date.parse(expiresAt) - Date.parse(at), 60_000);
-    assert.deepEqual(await stockOf(world, "BoarCo"), [quantity - 3, 3, 0]);
+    assert.deepEqual(await readStockCounts(world, "BoarCo"), [quantity - 3, 3, 0]);
     assert.deepEqual((await world.get(`/holds/${id}`)).body.data, held.body.data);
-    await send(world, "PATCH", "/stocks/BoarCo", { priceMinor: 1 });
+    await sendRequest(world, "PATCH", "/stocks/BoarCo", { priceMinor: 1 });
     const confirmed = await world.post(`/holds/${id}/confirm`, { reference: "payment" });
     const { order_number, reference, customer, total } = confirmed.body.data;
     assert.deepEqual([reference, customer, total], ["payment", "Ada", 85.77]);
-    assert.deepEqual(await stockOf(world, "BoarCo"), [quantity - 3, 0, 3]);
+    assert.deepEqual(await readStockCounts(world, "BoarCo"), [quantity - 3, 0, 3]);
     assert.equal((await world.get(`/orders/${order_number}`)).body.data.total, 85.77);
     const { status: ended, order } = (await world.get(`/holds/${id}`)).body.data;
     assert.deepEqual([ended, order], ["confirmed", order_number]);
-    const again = await send(world, "POST", `/holds/${id}/confirm`);
+    const again = await sendRequest(world, "POST", `/holds/${id}/confirm`);
     assert.deepEqual(statusAndReason(again), [409, "hold-confirmed"]);
     assert.equal((again.body.error as { order?: number }).order, order_number);
   });
 
   test("repeating a request to create, extend, confirm or release a hold with the same idempotency key has no further effect", async () => {
-    const before = await stockOf(world, "FishCo");
+    const before = await readStockCounts(world, "FishCo");
     const twice = async (method: string, path: string, body?: unknown): Promise<Answer> => {
-      const key = under(`${method} ${path}`.replaceAll(" ", "-"));
-      const first = await send(world, method, path, body, key);
-      const again = await send(world, method, path, body, key);
+      const key = withIdempotencyKey(`${method} ${path}`.replaceAll(" ", "-"));
+      const first = await sendRequest(world, method, path, body, key);
+      const again = await sendRequest(world, method, path, body, key);
       assert.deepEqual([first.status, again.body], [200, first.body], `${method} ${path}`);
       assert.equal(again.headers.get("idempotent-replayed"), "true");
       return first;
     };
-    const { id } = (await twice("POST", "/holds", fish)).body.data;
+    const { id } = (await twice("POST", "/holds", oneFishOrder)).body.data;
     await twice("PATCH", `/holds/${id}`, { expiresIn: 700 });
     await twice("POST", `/holds/${id}/confirm`);
-    const other = (await world.post("/holds", fish)).body.data;
+    const other = (await world.post("/holds", oneFishOrder)).body.data;
     assert.notEqual(other.id, id);
     assert.equal((await twice("DELETE", `/holds/${other.id}`)).body.data.status, "released");
     const [quantity = 0, held, volume = 0] = before;
-    assert.deepEqual(await stockOf(world, "FishCo"), [quantity - 1, held, volume + 1]);
+    assert.deepEqual(await readStockCounts(world, "FishCo"), [quantity - 1, held, volume + 1]);
   });
 
   test("an expired hold returns its units to stock, and can no longer be confirmed, released or extended", async () => {
-    const before = await stockOf(world, "GameStart");
+    const before = await readStockCounts(world, "GameStart");
     const { id, expiresAt } = (await world.post("/holds", { name: "GameStart", quantity: 2, expiresIn: 5 }))
       .body.data;
-    const extended = await send(world, "PATCH", `/holds/${id}`, { expiresIn: 8 });
+    const extended = await sendRequest(world, "PATCH", `/holds/${id}`, { expiresIn: 8 });
     assert.equal(Date.parse(extended.body.data.expiresAt) - Date.parse(expiresAt), 3_000);
-    pass(world, 8);
+    advanceClock(world, 8);
     assert.equal((await world.get(`/holds/${id}`)).body.data.status, "active");
-    pass(world, 1);
+    advanceClock(world, 1);
     assert.equal((await world.get(`/holds/${id}`)).body.data.status, "expired");
-    assert.deepEqual(await stockOf(world, "GameStart"), before);
+    assert.deepEqual(await readStockCounts(world, "GameStart"), before);
     for (const [method, path, body] of [
       ["POST", "/confirm"],
       ["DELETE", ""],
       ["PATCH", "", { expiresIn: 9 }],
     ] as const)
-      assert.deepEqual(statusAndReason(await send(world, method, `/holds/${id}${path}`, body)), [
+      assert.deepEqual(statusAndReason(await sendRequest(world, method, `/holds/${id}${path}`, body)), [
         409,
         "hold-expired",
       ]);
@@ -105,12 +111,12 @@ describe("the life cycle of a hold", () => {
   test("a hold is refused for lack of stock, an unknown item, too high a price, the type `sell` or a zero duration", async () => {
     const { length } = world.market.orders;
     const refused = [
-      [{ ...fish, type: "sell" }, 400, /reserves units for a buyer/],
-      [{ ...fish, expiresIn: 0 }, 400, /expiresIn must be an integer from 1 to 1,209,600/],
-      [{ ...fish, expires: 9 }, 400, /not a field of a hold.*expiresIn/],
+      [{ ...oneFishOrder, type: "sell" }, 400, /reserves units for a buyer/],
+      [{ ...oneFishOrder, expiresIn: 0 }, 400, /expiresIn must be an integer from 1 to 1,209,600/],
+      [{ ...oneFishOrder, expires: 9 }, 400, /not a field of a hold.*expiresIn/],
       [{ name: "FishCo", quantity: 1_000_000 }, 409, /in stock/],
       [{ name: "NoSuchCo", quantity: 1 }, 404, /no item/],
-      [{ ...fish, maxPriceMinor: 1 }, 409, /costs 17.99 USD/],
+      [{ ...oneFishOrder, maxPriceMinor: 1 }, 409, /costs 17.99 USD/],
     ] as const;
     for (const [body, status, message] of refused) {
       const answer = await world.post("/holds", body);
@@ -123,20 +129,20 @@ describe("the life cycle of a hold", () => {
   test("requests on a hold get 404 for an unknown id, and 400 for a malformed id or body", async () => {
     const missing = "0".repeat(32);
     assert.deepEqual(statusAndReason(await world.get(`/holds/${missing}`)), [404, "hold-not-found"]);
-    assert.deepEqual(statusAndReason(await send(world, "DELETE", `/holds/${missing}`)), [
+    assert.deepEqual(statusAndReason(await sendRequest(world, "DELETE", `/holds/${missing}`)), [
       404,
       "hold-not-found",
     ]);
-    const { id } = (await world.post("/holds", fish)).body.data;
+    const { id } = (await world.post("/holds", oneFishOrder)).body.data;
     for (const path of [id.slice(1), id.toUpperCase(), "7"].map((wrong) => `/holds/${wrong}`)) {
       assert.deepEqual(statusAndReason(await world.get(path)), [400, "malformed"]);
-      assert.deepEqual(statusAndReason(await send(world, "DELETE", path)), [400, "malformed"]);
+      assert.deepEqual(statusAndReason(await sendRequest(world, "DELETE", path)), [400, "malformed"]);
     }
     for (const body of [undefined, {}, { expiresIn: "9" }, { expiresIn: 9, more: 1 }])
-      assert.ok([400, 415].includes((await send(world, "PATCH", `/holds/${id}`, body)).status));
-    assert.equal((await send(world, "POST", `/holds/${id}/confirm`, { price: 1 })).status, 400);
-    assert.equal((await send(world, "DELETE", `/holds/${id}`, { reference: "x" })).status, 400);
-    const post = await send(world, "POST", `/holds/${id}`);
+      assert.ok([400, 415].includes((await sendRequest(world, "PATCH", `/holds/${id}`, body)).status));
+    assert.equal((await sendRequest(world, "POST", `/holds/${id}/confirm`, { price: 1 })).status, 400);
+    assert.equal((await sendRequest(world, "DELETE", `/holds/${id}`, { reference: "x" })).status, 400);
+    const post = await sendRequest(world, "POST", `/holds/${id}`);
     assert.deepEqual([post.status, post.headers.get("allow")], [405, "DELETE, GET, HEAD, PATCH"]);
     assert.equal((await world.get(`/holds/${id}`)).body.data.status, "active");
   });
@@ -148,31 +154,34 @@ describe("holds in a market that has an operator token and limits on holds", () 
   const secondsLeft = ({ body }: Answer): unknown => (body.error as { secondsLeft?: number }).secondsLeft;
 
   test("a hold lasts at most 15 minutes for anonymous callers, and up to the configured maximum with the operator's token", async () => {
-    const long = { ...fish, expiresIn: 901 };
+    const long = { ...oneFishOrder, expiresIn: 901 };
     const refused = await world.post("/holds", long);
     assert.deepEqual([...statusAndReason(refused), secondsLeft(refused)], [409, "hold-too-long", 900]);
     assert.match(refused.body.error?.message ?? "", /Without the market's token, holds last 900 seconds/);
     assert.equal((await world.post("/holds", long, bearer)).status, 200);
-    const { id } = (await world.post("/holds", fish)).body.data;
-    pass(world, 100);
-    const tooLong = await send(world, "PATCH", `/holds/${id}`, { expiresIn: 801 });
+    const { id } = (await world.post("/holds", oneFishOrder)).body.data;
+    advanceClock(world, 100);
+    const tooLong = await sendRequest(world, "PATCH", `/holds/${id}`, { expiresIn: 801 });
     assert.deepEqual([...statusAndReason(tooLong), secondsLeft(tooLong)], [409, "hold-too-long", 800]);
-    assert.equal((await send(world, "PATCH", `/holds/${id}`, { expiresIn: 1_700 }, bearer)).status, 200);
-    const longest = await send(world, "PATCH", `/holds/${id}`, { expiresIn: 1_701 }, bearer);
+    assert.equal(
+      (await sendRequest(world, "PATCH", `/holds/${id}`, { expiresIn: 1_700 }, bearer)).status,
+      200,
+    );
+    const longest = await sendRequest(world, "PATCH", `/holds/${id}`, { expiresIn: 1_701 }, bearer);
     assert.deepEqual([...statusAndReason(longest), secondsLeft(longest)], [409, "hold-too-long", 1_700]);
   });
 
   test("a hold with more units than the market allows is refused with hold-too-large", async () => {
-    const lines = [fish, { name: "BoarCo", quantity: 5 }];
+    const lines = [oneFishOrder, { name: "BoarCo", quantity: 5 }];
     const refused = await world.post("/holds", { lines }, bearer);
     assert.deepEqual(statusAndReason(refused), [409, "hold-too-large"]);
     assert.match(refused.body.error?.message ?? "", /5 units at most in this market, not 6/);
   });
 
   test("anybody who knows a hold's id can confirm it, and gets the secret needed to read the new order", async () => {
-    const { id } = (await world.post("/holds", { ...fish, customer: "Ada" })).body.data;
+    const { id } = (await world.post("/holds", { ...oneFishOrder, customer: "Ada" })).body.data;
     assert.equal((await world.get(`/holds/${id}`)).body.data.customer, "Ada");
-    const { number, secret } = (await send(world, "POST", `/holds/${id}/confirm`)).body.data;
+    const { number, secret } = (await sendRequest(world, "POST", `/holds/${id}/confirm`)).body.data;
     const order = await world.get(`/orders/${number}?secret=${secret}`);
     assert.equal(order.body.data.customer, "Ada");
   });
@@ -180,7 +189,7 @@ describe("holds in a market that has an operator token and limits on holds", () 
 
 test("a hold's default duration is shortened to the market's configured longest hold", async (t) => {
   const world = await worldFor(t, { longestHold: 60 });
-  const { at, expiresAt } = (await world.post("/holds", fish)).body.data;
+  const { at, expiresAt } = (await world.post("/holds", oneFishOrder)).body.data;
   assert.equal(Date.parse(expiresAt) - Date.parse(at), 60_000);
 });
 
@@ -188,34 +197,37 @@ test("requests for holds get 503 until the market adopts a rules version that su
   const world = await worldFor(t, { rules: 3 });
   const path = `/holds/${"0".repeat(32)}`;
   const answers = [
-    await world.post("/holds", fish),
+    await world.post("/holds", oneFishOrder),
     await world.get(path),
-    await send(world, "DELETE", path),
-    await send(world, "POST", `${path}/confirm`),
+    await sendRequest(world, "DELETE", path),
+    await sendRequest(world, "POST", `${path}/confirm`),
   ];
   for (const answer of answers) {
     assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
     assert.match(answer.body.error?.message ?? "", /does not support this request yet/);
   }
-  world.market.adopt();
+  world.market.adoptLatestRules();
   world.replicas[0]?.lead(2, 1, true);
   await until(
     "the rules are known",
     () => world.events.filter(({ kind }) => kind === "leader-seen").length > 1,
   );
-  assert.equal((await world.post("/holds", fish)).status, 200);
+  assert.equal((await world.post("/holds", oneFishOrder)).status, 200);
 });
 
 test("without a leader, a released hold can still be read, but an active hold only with consistency=stale", async (t) => {
   const world = await worldFor(t, { replicas: 3 });
   const leader = present(world.replicas[2], "the leader");
-  const [first, second] = [await world.post("/holds", fish), await world.post("/holds", fish)];
+  const [first, second] = [
+    await world.post("/holds", oneFishOrder),
+    await world.post("/holds", oneFishOrder),
+  ];
   const [released, active] = [first, second].map(({ body }) => `/holds/${body.data.id}`) as [string, string];
   const { position } = world.market;
-  await send(world, "DELETE", released);
-  for (const replica of world.replicas.slice(0, 2)) replica.standsAt = position;
+  await sendRequest(world, "DELETE", released);
+  for (const replica of world.replicas.slice(0, 2)) replica.laggingPosition = position;
   for (let i = 0; i < 4; i++) assert.equal((await world.get(released)).body.data.status, "released");
-  for (const replica of world.replicas) replica.standsAt = undefined;
+  for (const replica of world.replicas) replica.laggingPosition = undefined;
   leader.lead(1, undefined, false);
   await until("nobody leads", () =>
     world.events.some((event) => event.kind === "leader-seen" && event.leader === null),
@@ -227,7 +239,7 @@ test("without a leader, a released hold can still be read, but an active hold on
   const stale = await world.get(`${active}?consistency=stale`);
   assert.equal(stale.body.data.status, "active");
   assert.match(stale.headers.get("age") ?? "", /^[0-9]+$/);
-  const refused = await world.post("/holds", fish);
+  const refused = await world.post("/holds", oneFishOrder);
   assert.deepEqual(
     [...statusAndReason(refused), refused.headers.get("retry-after")],
     [503, "unavailable", "1"],
@@ -237,13 +249,13 @@ test("without a leader, a released hold can still be read, but an active hold on
 
 test("the reply to a repeated hold request includes the hold's customer until that customer is erased", async (t) => {
   const world = await worldFor(t);
-  const basket = { ...fish, customer: "Ada", reference: "basket" };
-  const make = () => world.post("/holds", basket, under("make"));
+  const basket = { ...oneFishOrder, customer: "Ada", reference: "basket" };
+  const make = () => world.post("/holds", basket, withIdempotencyKey("make"));
   const path = `/holds/${(await make()).body.data.id}`;
   const requests = [
     make,
-    () => send(world, "PATCH", path, { expiresIn: 700 }, under("extend")),
-    () => send(world, "DELETE", path, undefined, under("release")),
+    () => sendRequest(world, "PATCH", path, { expiresIn: 700 }, withIdempotencyKey("extend")),
+    () => sendRequest(world, "DELETE", path, undefined, withIdempotencyKey("release")),
   ];
   const answers = async () => {
     const all = [];
@@ -253,8 +265,8 @@ test("the reply to a repeated hold request includes the hold's customer until th
   const first = await answers();
   for (const { customer, reference } of first) assert.deepEqual([customer, reference], ["Ada", "basket"]);
   assert.deepEqual(await answers(), first);
-  pass(world, 24 * 60 * 60 + 1);
-  assert.equal((await send(world, "DELETE", path)).status, 404);
+  advanceClock(world, 24 * 60 * 60 + 1);
+  assert.equal((await sendRequest(world, "DELETE", path)).status, 404);
   assert.deepEqual(await answers(), first);
   await world.post("/customers/forget", { customer: "Ada" });
   assert.deepEqual(

@@ -1,10 +1,10 @@
 /** How long a new hold may last, and how many units it may have. */
 import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import { holdSettings } from "../../../features/holds/settings.ts";
-import { settingsOf } from "../../../lib/command-line/setting.ts";
+import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { integritySince, salesSince } from "../../../market/versions.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { hasRules } from "../../http/request/has-rules.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import { malformed, type Problem } from "../../http/request/problem.ts";
 import type { AnyCall } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -12,22 +12,22 @@ import type { RouteContext } from "../../http/route-context.ts";
 /**
  * The longest hold in seconds, including extensions, for buyers. It also applies to strangers if BAZAAR_TOKEN is set.
  */
-export const secondsWithoutToken = 900;
+export const buyerHoldSecondsMax = 900;
 
 /** The operator's limits on holds. */
-export interface Limits {
+export interface HoldLimits {
   readonly ticksMax: number;
   readonly unitsMax: number;
 }
 
 const { ticksByDefault } = holdRequestLimits;
 
-export function holdLimits({ config }: RouteContext): Limits {
-  const { longestHold = ticksByDefault, unitsPerHold } = settingsOf(holdSettings, config);
+export function readHoldLimits({ config }: RouteContext): HoldLimits {
+  const { longestHold = ticksByDefault, unitsPerHold } = readSettingValues(holdSettings, config);
   return { ticksMax: longestHold, unitsMax: unitsPerHold ?? holdRequestLimits.unitsMax };
 }
 
-const holdLongerThanADay = malformed(
+const holdLongerThanADayProblem = malformed(
   `expiresIn must be an integer from 1 to ${ticksByDefault.toLocaleString("en-US")}; the operator can allow up to 14 days with --longest-hold`,
 );
 
@@ -35,22 +35,26 @@ const holdLongerThanADay = malformed(
  * Returns the longest duration in seconds for which this caller may hold units. A wrong token gets an error, instead of
  * being treated as a missing token.
  */
-export function longestHold({ context, http }: AnyCall, limits: Limits, requested = 0): number | Problem {
-  if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return holdLongerThanADay;
-  const knowsLong = requested > ticksByDefault || hasRules(context.replicas.rules, salesSince);
+export function longestHoldSeconds(
+  { context, http }: AnyCall,
+  limits: HoldLimits,
+  requested = 0,
+): number | Problem {
+  if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return holdLongerThanADayProblem;
+  const knowsLong = requested > ticksByDefault || hasRulesVersion(context.replicas.rules, salesSince);
   const ticksMax = knowsLong ? limits.ticksMax : Math.min(limits.ticksMax, ticksByDefault);
   const refused = http.caller.lacks(allowOperators("checkout"));
   if (refused === undefined) return ticksMax;
-  return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, secondsWithoutToken);
+  return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, buyerHoldSecondsMax);
 }
 
 /**
  * Returns the longest time for which this caller may hold units that it adds to an existing hold. The shop itself has
  * no such limit.
  */
-export function addedUnitsLimit({ context, http }: AnyCall): { readonly ticksMax?: number } {
+export function addedUnitsTimeLimit({ context, http }: AnyCall): { readonly ticksMax?: number } {
   const isLimited =
-    hasRules(context.replicas.rules, integritySince) &&
+    hasRulesVersion(context.replicas.rules, integritySince) &&
     http.caller.lacks(allowOperators("checkout")) !== undefined;
-  return isLimited ? { ticksMax: secondsWithoutToken } : {};
+  return isLimited ? { ticksMax: buyerHoldSecondsMax } : {};
 }

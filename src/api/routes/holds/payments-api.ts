@@ -8,12 +8,12 @@ import { describe } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
 import { holdReply } from "./schemas.ts";
 
-const cause = describe(
+const refundCauseField = describe(
   "`contents-changed`, `hold-changed`, `paid-twice`, or the reason of the error that a new order would have got, such as `insufficient-stock`.",
   string,
 );
 
-const reference = describe("The payment's reference. Empty if its customer was erased.", string);
+const paymentReferenceField = describe("The payment's reference. Empty if its customer was erased.", string);
 
 export const api = featureApi({
   routes: [],
@@ -23,7 +23,7 @@ export const api = featureApi({
       status: 409,
       meaning: "A payment cannot become an order: refund it (docs/payments.md).",
       isFinal: true,
-      facts: { cause },
+      facts: { cause: refundCauseField },
       message: (refusal) =>
         `No order could be created for this payment (${refusal.cause}). This is final, so refund the payment.`,
     },
@@ -50,7 +50,7 @@ export const api = featureApi({
   },
   changes: {
     "hold-retaken": { hold: holdReply },
-    "refund-due": { hold: holdReply, cause },
-    "payment-refused": { hold: holdReply, cause, reference },
+    "refund-due": { hold: holdReply, cause: refundCauseField },
+    "payment-refused": { hold: holdReply, cause: refundCauseField, reference: paymentReferenceField },
   },
 });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import type { WorldOptions } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 import { localTokenHeaders } from "../access/access.test-support.ts";
 
-async function withHold(t: TestContext, options?: WorldOptions) {
+async function startShopWithHold(t: TestContext, options?: WorldOptions) {
   const shop = await shopFor(t, options);
   await shop.add("Rare", { quantity: 1 });
   const { id } = await shop.ok("POST /holds", { name: "Rare", quantity: 1, customer: "ann", expiresIn: 1 });
@@ -23,7 +23,7 @@ async function withHold(t: TestContext, options?: WorldOptions) {
 
 describe("settling a payment for a hold", { concurrency: true }, () => {
   test("a payment for an active hold creates one order, however often it is repeated and with any idempotency key", async (t) => {
-    const { ok, pay, id } = await withHold(t);
+    const { ok, pay, id } = await startShopWithHold(t);
     const key = { "idempotency-key": "second" };
     const [first, ...others] = await Promise.all([ok(...pay()), ok(...pay()), ok(...pay({}, key))]);
     others.push(await ok(...pay({}, key)), await ok(...pay({ reference: "pay-2" })));
@@ -32,7 +32,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   });
 
   test("a payment that arrives after its hold expired buys the units again, at the held price", async (t) => {
-    const { ok, pay, id, kinds, quantities, world } = await withHold(t);
+    const { ok, pay, id, kinds, quantities, world } = await startShopWithHold(t);
     world.market.tick(2);
     await ok("PATCH /stocks/Rare", { priceMinor: 900 });
     const { totalMinor, customer, reference, number } = await ok(...pay({ totalMinor: 100 }));
@@ -42,7 +42,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   });
 
   test("a late payment that finds no stock gets refund-due, and gets the same answer even after stock returns", async (t) => {
-    const { ok, refused, pay, id, kinds, forget } = await withHold(t);
+    const { ok, refused, pay, id, kinds, forget } = await startShopWithHold(t);
     await ok(`DELETE /holds/${id}`);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
     assert.equal((await refused("refund-due", ...pay())).cause, "insufficient-stock");
@@ -56,13 +56,13 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   });
 
   test("a late payment cannot bypass a purchase limit or the waiting list", async (t) => {
-    const limited = await withHold(t);
+    const limited = await startShopWithHold(t);
     limited.world.market.tick(2);
     await limited.ok("PATCH /stocks/Rare", { maxPerCustomer: 1, delta: 1 });
     await limited.ok("POST /orders", { name: "Rare", quantity: 1, customer: "ann" });
     assert.equal((await limited.refused("refund-due", ...limited.pay())).cause, "customer-limit");
 
-    const { ok, refused, pay, quantities, world } = await withHold(t);
+    const { ok, refused, pay, quantities, world } = await startShopWithHold(t);
     await ok("POST /waiting-list", { name: "Rare", customer: "bob" });
     await ok("POST /sales", { name: "drop", items: ["Rare"], opensAt: "2030-01-01T00:00:00Z" });
     world.market.tick(2);
@@ -71,11 +71,11 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   });
 
   test("a late payment creates exactly one order even if its hold has been evicted from memory to the journal", async (t) => {
-    const { ok, refused, pay, forget, world } = await withHold(t);
+    const { ok, refused, pay, forget, world } = await startShopWithHold(t);
     await ok("PATCH /stocks/Rare", { delta: 5 });
     world.market.tick(2);
     await forget();
-    world.market.looksAt = 1;
+    world.market.scannedRowsMax = 1;
     const [first, second] = await Promise.all([ok(...pay()), ok(...pay())]);
     await forget();
     assert.deepEqual([second, await ok(...pay()), (await ok("GET /orders")).length], [first, first, 1]);
@@ -83,8 +83,8 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   });
 
   test("a payment for an outdated version of a hold or for a wrong amount is refused, even after the correct payment succeeded", async (t) => {
-    const { ok, refused, pay, id } = await withHold(t);
-    await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 1 }));
+    const { ok, refused, pay, id } = await startShopWithHold(t);
+    await ok(`PATCH /holds/${id}`, bodyWithLines({ FishCo: 1 }));
     await refused("hold-changed", ...pay());
     await ok(...pay({ version: 2, reference: "pay-2" }));
     await refused("hold-changed", ...pay());
@@ -113,7 +113,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   });
 
   test("each payment keeps its first outcome when repeated, and causes at most one refund, even after its hold is evicted or its customer erased", async (t) => {
-    const { ok, refused, pay, id, forget } = await withHold(t);
+    const { ok, refused, pay, id, forget } = await startShopWithHold(t);
     await refused("hold-changed", ...pay({ totalMinor: 99 }));
     await refused("hold-changed", ...pay({ totalMinor: 100 }));
     await refused("refund-due", `POST /holds/${id}/confirm`, { reference: "pay-1" });
@@ -140,13 +140,13 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
   });
 
   test("a payment with a wrong amount is not refunded if a plain confirmation with the same reference already created the order", async (t) => {
-    const { ok, pay, id } = await withHold(t);
+    const { ok, pay, id } = await startShopWithHold(t);
     const order = await ok(`POST /holds/${id}/confirm`, { reference: "pay-1" });
     assert.deepEqual(await ok(...pay({ totalMinor: 1 })), order);
   });
 
   test("after 16 refused payments for one hold, the next wrong one gets too-many-payments, but the correct one still succeeds", async (t) => {
-    const { ok, refused, pay } = await withHold(t);
+    const { ok, refused, pay } = await startShopWithHold(t);
     for (let i = 0; i <= 16; i++)
       await refused(
         i < 16 ? "hold-changed" : "too-many-payments",
@@ -157,7 +157,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
 
   for (const [rules, contents, queue] of [[8], [9, "contents-changed", "not-admitted"]] as const)
     test(`under rules version ${rules}, a late payment ${contents ? "gets no" : "gets"} units of a bundle whose contents changed, or of an item whose sale began later`, async (t) => {
-      const { ok, send, add, pay, world } = await withHold(t, { rules });
+      const { ok, send, add, pay, world } = await startShopWithHold(t, { rules });
       await add("Box", { uses: [{ name: "FishCo" }] });
       const box = await ok("POST /holds", { name: "Box", quantity: 1, expiresIn: 1 });
       world.market.tick(2);

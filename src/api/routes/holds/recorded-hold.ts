@@ -11,7 +11,7 @@ import { tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../../http/reads/read-services.ts";
 import { type HttpContext, readDeadlineMs } from "../../http/request/http-context.ts";
 
-export interface Search {
+export interface RecordedHoldSearch {
   /** The journal was searched up to this position. */
   readonly searched: number;
   /** The position of the newest journal row about the hold, or 0 if none was found. */
@@ -31,8 +31,8 @@ export function findRecordedHold(
   http: HttpContext,
   key: Hash128,
   through: Position,
-  then: (search: Search | undefined) => void,
-  before: Search = { searched: 0, recorded: 0, hold: undefined },
+  then: (search: RecordedHoldSearch | undefined) => void,
+  before: RecordedHoldSearch = { searched: 0, recorded: 0, hold: undefined },
 ): void {
   const withinMs = orderTimes.readDeadlineMs;
   const query = { kind: "changes", key, after: before.searched, limit: rowsPerPage, withinMs } as const;

@@ -8,7 +8,7 @@ import type { HoldRow } from "../../../features/holds/tables.ts";
 import { holdRow, withMetadata } from "../../../features/holds/tables.ts";
 import { setOrderTexts } from "../../../features/orders/place-order.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
-import { personalRow } from "../../../market/changes/erased-rows.ts";
+import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
@@ -42,7 +42,7 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
     return replicas.askList(query, freshness, deadlineMs, (page) => {
       const [made] =
         (page.kind === "rows" && tryReadRows(page.rows, { read: readChangeRow })?.[0]?.changes) || [];
-      complete(made && personalRow(schema, made));
+      complete(made && personalRowOf(schema, made));
     });
   });
 }

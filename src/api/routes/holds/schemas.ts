@@ -24,9 +24,16 @@ import {
 import { boolean, integer, namedSchema, reply, stringEnum, timestamp } from "../../http/schemas/replies.ts";
 import { limit, type PathParameter, parameter, queryInteger } from "../../http/schemas/url.ts";
 import { adjustmentsField, metadataChangeField, metadataField } from "../orders/detail-fields.ts";
-import { lineForms, lineList, orderFields, orderForms, readLines, readOrder } from "../orders/order-body.ts";
-import { restock } from "../orders/restock.ts";
-import { metadataReply, purchaseDetails, purchaseFacts, secret } from "../orders/schemas.ts";
+import {
+  lineList,
+  linesSchema,
+  orderFields,
+  orderSchemas,
+  readLines,
+  readOrder,
+} from "../orders/order-body.ts";
+import { restockField } from "../orders/restock.ts";
+import { metadataReply, purchaseOptionalFields, purchaseRequiredFields, secret } from "../orders/schemas.ts";
 import { ticketField } from "../waiting-room/ticket.ts";
 
 export const holdInPath: PathParameter<Hash128> = {
@@ -40,25 +47,25 @@ export const holdInPath: PathParameter<Hash128> = {
   },
 };
 
-export const expiresIn = describe(
+export const expiresInField = describe(
   "For how many seconds the units are held.",
   integerIn(1, holdRequestLimits.ticksMax),
 );
-const duration = { expiresIn: optional(expiresIn) };
+const durationFields = { expiresIn: optional(expiresInField) };
 
 /** The body of a new hold: a buy order, and how long to hold its units. */
 export const newHold = publishAs(
-  convert(object("a hold", { ...orderFields, ...duration }), (body) => {
+  convert(object("a hold", { ...orderFields, ...durationFields }), (body) => {
     const read = readOrder(body);
     if (read instanceof Invalid) return read;
     const { side, ...order } = read;
     if (side === "sell") return invalid("a hold reserves units for a buyer: its type cannot be sell");
     return { order, seconds: body.expiresIn };
   }),
-  { title: "NewHold", oneOf: orderForms("buy", duration) },
+  { title: "NewHold", oneOf: orderSchemas("buy", durationFields) },
 );
 
-const version = optional(
+const expectedVersionField = optional(
   describe("The hold's `version` as you know it. If it has another, nothing happens.", integerIn(1)),
 );
 
@@ -66,9 +73,9 @@ const version = optional(
 export const holdChange = publishAs(
   convert(
     object("a change of a hold", {
-      ...duration,
+      ...durationFields,
       lines: optional(lineList),
-      version,
+      version: expectedVersionField,
       ...ticketField,
       metadata: optional(metadataChangeField),
     }),
@@ -78,7 +85,7 @@ export const holdChange = publishAs(
           ? { metadata }
           : invalid("metadata cannot be changed together with other fields; send two requests");
       if (body.lines === undefined) {
-        if (seconds === undefined) return missingField("expiresIn", expiresIn);
+        if (seconds === undefined) return missingField("expiresIn", expiresInField);
         const extra = (["version", "ticket"] as const).find((name) => body[name] !== undefined);
         return extra === undefined
           ? { seconds }
@@ -93,19 +100,19 @@ export const holdChange = publishAs(
   {
     title: "HoldChange",
     oneOf: [
-      object("an extension", { expiresIn }),
+      object("an extension", { expiresIn: expiresInField }),
       object("new metadata", { metadata: metadataChangeField }),
-      object("new lines", { lines: lineForms("buy"), version, ...ticketField }),
+      object("new lines", { lines: linesSchema("buy"), version: expectedVersionField, ...ticketField }),
     ],
     examples: [{ expiresIn: 1 }],
   },
 );
 
-export const confirmation = namedSchema(
+export const confirmationBody = namedSchema(
   "Confirmation",
   object("a confirmation", {
     reference: optional(text),
-    version,
+    version: expectedVersionField,
     totalMinor: optional(
       describe("The total of the goods. If the hold has another, nothing happens.", integerIn(0)),
     ),
@@ -123,12 +130,12 @@ export const confirmation = namedSchema(
   }),
 );
 
-const customer = parameter("Only the holds of this customer.", text);
-const name = parameter("Only holds with units of this item, also through `uses`.", text);
+const customerFilter = parameter("Only the holds of this customer.", text);
+const itemNameFilter = parameter("Only holds with units of this item, also through `uses`.", text);
 
 export const holdFilters = {
-  customer,
-  name,
+  customer: customerFilter,
+  name: itemNameFilter,
   limit,
   after: parameter("The `next` of the previous page.", queryInteger(0)),
 };
@@ -138,13 +145,13 @@ const holdId = field(
   (value) => (typeof value === "string" && parseHash(value)) || mustBe("a hold's id", value),
 );
 
-export const bulkRelease = annotate(
+export const bulkReleaseBody = annotate(
   convert(
     object("a release", {
-      customer,
-      name,
+      customer: customerFilter,
+      name: itemNameFilter,
       ids: optional(list("ids", holdId, requestLimits.pageMax)),
-      restock,
+      restock: restockField,
       ...noteField,
     }),
     (body) => {
@@ -178,11 +185,11 @@ export const holdReply = namedSchema(
       ),
       status: stringEnum("active", "confirmed", "released", "expired"),
       version: describe("1 at first. It rises with each change of the lines.", integer),
-      ...purchaseFacts,
+      ...purchaseRequiredFields,
       expiresAt: describe("Until when it can be confirmed.", timestamp),
     },
     {
-      ...purchaseDetails,
+      ...purchaseOptionalFields,
       metadata: metadataReply,
       endedAt: timestamp,
       offer: describe("The market has made it for an entry of the waiting list.", boolean),

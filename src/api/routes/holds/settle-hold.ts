@@ -8,8 +8,13 @@ import { holdRow } from "../../../features/holds/tables.ts";
 import { position } from "../../../lib/units.ts";
 import { salesSince } from "../../../market/versions.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { readDeadlineMs, reject, respondProblem, runStep } from "../../http/request/http-context.ts";
-import { problem, unsupported } from "../../http/request/problem.ts";
+import {
+  readDeadlineMs,
+  rejectRequest,
+  respondProblem,
+  runRequestStep,
+} from "../../http/request/http-context.ts";
+import { problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import { type AnyCall, submit } from "../../http/route.ts";
 import { findRecordedHold } from "./recorded-hold.ts";
 
@@ -21,11 +26,11 @@ const holdLookupTimedOut = problem(
 export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" | "recorded">): void {
   const { context, http } = call;
   const { replicas } = context;
-  const early = unsupported(replicas.rules, salesSince, "ifExpired");
-  if (early !== undefined) return reject(http, early);
+  const early = rulesVersionProblem(replicas.rules, salesSince, "ifExpired");
+  if (early !== undefined) return rejectRequest(http, early);
   const deadlineMs = readDeadlineMs(http);
   const send = (searched: number, recorded: number): void =>
-    runStep(http, () =>
+    runRequestStep(http, () =>
       submit(
         call,
         {

@@ -16,10 +16,10 @@ import {
   stringEnum,
 } from "../../http/schemas/replies.ts";
 import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
-import { fileRefused, ItemImports, importOptions, lineProblem } from "./import-items.ts";
+import { fileProblemSchema, fileRefusedError, ItemImports, importOptions } from "./import-items.ts";
 import { importLimits } from "./limits.ts";
 
-const summary = namedSchema(
+const importSummarySchema = namedSchema(
   "Imported",
   reply(
     {
@@ -36,7 +36,7 @@ const summary = namedSchema(
       addedLocations: array(reply({ name: string, sells: boolean })),
       problems: describe(
         "The problems that a dry run found. Otherwise a file with problems is refused.",
-        array(lineProblem),
+        array(fileProblemSchema),
       ),
       changes: array(
         reply({
@@ -83,8 +83,8 @@ export const api = featureApi({
           format: "binary",
         }),
       },
-      reply: data(summary),
-      errors: [fileRefused, "outcome-unknown", "internal"],
+      reply: data(importSummarySchema),
+      errors: [fileRefusedError, "outcome-unknown", "internal"],
       refusalsOf: ["stage-import", "commit-import"],
       handle: (call, imports: ItemImports) => imports.import(call),
     }),

@@ -6,21 +6,21 @@ import { CorrectedTitles } from "./corrected-titles.ts";
 import {
   allItems,
   askSimilarOptions,
-  exportOf,
+  exportItemsText,
+  importErrorMessage,
   importSuccessfully,
-  refusal,
-  warningsOf,
+  importWarnings,
 } from "./import.test-support.ts";
 import { importLimits } from "./limits.ts";
 import type { FindItems } from "./source-lookup.ts";
-import { spellingIndex } from "./spelling-index.ts";
+import { buildSpellingIndex } from "./spelling-index.ts";
 
 test("the spelling index matches titles that differ by a typo, but not those with a different number, size or word", () => {
   const others = [..."bcdfghjklm"].flatMap((letter) => [
     `${letter.repeat(5)} kettle`,
     `Steel ${letter.repeat(5)}`,
   ]);
-  const find = spellingIndex([
+  const find = buildSpellingIndex([
     ...others,
     "Steel kettle",
     "Café mug",
@@ -44,7 +44,7 @@ test("with `similar=ask`, an import is refused if a new row is spelt almost like
     world,
     `${headings}${others}Kettel,,,9,5\nPolo,gren,,9,1\nPolo,red,,9,1\nLantren,,,9,1,yes\nTaepot,,A,9,1`,
   );
-  const answer = (rows: string) => refusal(world, headings + rows);
+  const answer = (rows: string) => importErrorMessage(world, headings + rows);
   for (const row of ["Kettle,,,8,5", "Kettle,,K,8,5", "Kettal,,,30,5", "Kettel.,,,8,5", "Kett-el,,,8,5"])
     assert.match(await answer(row), /"Kett.*" may be "Kettel"/);
   assert.match(await answer("Polo,green,,9,1"), /"Polo - green" may be "Polo - gren"/);
@@ -57,7 +57,10 @@ test("with `similar=ask`, an import is refused if a new row is spelt almost like
   for (const query of ["?similar=same", ""])
     assert.equal((await importSuccessfully(world, `${headings}Polo,green,,9,1`, query)).added, 0);
   assert.equal((await importSuccessfully(world, `${headings}Kettle,,,9,5`, "?similar=new")).added, 1);
-  assert.match(await refusal(world, `${headings}Kettl,,,9,5`, "?similar=same"), /"Kettel" or "Kettle"/);
+  assert.match(
+    await importErrorMessage(world, `${headings}Kettl,,,9,5`, "?similar=same"),
+    /"Kettel" or "Kettle"/,
+  );
 });
 
 test("by default, a row whose name resembles an existing item's is added, with a warning that mentions --similar", async (t) => {
@@ -65,8 +68,8 @@ test("by default, a row whose name resembles an existing item's is added, with a
   await importSuccessfully(world, "name,price\nShirt,9\nBlue LP,9");
   for (const name of ["Skirt", "Ｂｌｕｅ ＬＰ", "Blue LP."]) {
     const file = `name,price\n${name},9`;
-    assert.match(await refusal(world, file, "?similar=ask"), /with a corrected title/);
-    assert.match(await warningsOf(world, file), /is added beside .*--similar same.*--similar ask/);
+    assert.match(await importErrorMessage(world, file, "?similar=ask"), /with a corrected title/);
+    assert.match(await importWarnings(world, file), /is added beside .*--similar same.*--similar ask/);
     assert.equal((await allItems(world)).at(-1)?.name, name);
   }
 });
@@ -75,8 +78,8 @@ test("an import notices when one row spells its product with a trailing period o
   const world = await worldFor(t, askSimilarOptions);
   for (const stray of ["Vest.", "Ｖｅｓｔ"]) {
     const file = `name,size,price\n${stray},S,9\nVest,XL,12`;
-    assert.match(await refusal(world, file), /Line 2: The file has both .* and "Vest"/);
-    assert.match(await warningsOf(world, file, "?similar=warn&dryRun=true"), /has both .*--similar same/);
+    assert.match(await importErrorMessage(world, file), /Line 2: The file has both .* and "Vest"/);
+    assert.match(await importWarnings(world, file, "?similar=warn&dryRun=true"), /has both .*--similar same/);
     assert.deepEqual((await importSuccessfully(world, file, "?similar=new&dryRun=true")).problems, []);
     await importSuccessfully(world, file, "?similar=same");
     assert.deepEqual(
@@ -93,7 +96,7 @@ test("when there are too many titles to compare for typos, the import warns or r
   const check = async (similar: "ask" | "warn", rows: number, items: number): Promise<string> => {
     const titles = new CorrectedTitles(false, similar);
     for (let line = 1; line <= rows; line++)
-      titles.add({ line, name: line < rows ? `${line}` : "Kettle", sku: `${line}` });
+      titles.recordNewRow({ line, name: line < rows ? `${line}` : "Kettle", sku: `${line}` });
     const find: FindItems = async ({ ids }) =>
       ids.filter((id) => id <= items).map((id) => ({ id, name: id < items ? `${id}` : "Kettel" }) as ItemRow);
     return JSON.stringify(await titles.check(() => false, find, undefined));
@@ -134,9 +137,9 @@ test("an Etsy listing with a reworded title is recognised as an existing item by
   const file = (title: string) =>
     `TITLE,DESCRIPTION,PRICE,CURRENCY_CODE,MATERIALS,IMAGE1\n${title},Thrown by hand,9`;
   await importSuccessfully(world, file("Mug"));
-  assert.match(await refusal(world, file("Stoneware cup")), /"Stoneware cup" may be "Mug"/);
+  assert.match(await importErrorMessage(world, file("Stoneware cup")), /"Stoneware cup" may be "Mug"/);
   assert.equal((await importSuccessfully(world, file("Stoneware cup"), "?similar=same")).added, 0);
-  await importSuccessfully(world, (await exportOf(world)).replace("Mug", "Stoneware cup"));
+  await importSuccessfully(world, (await exportItemsText(world)).replace("Mug", "Stoneware cup"));
   assert.equal((await importSuccessfully(world, file("Stoneware cup"))).added, 0);
 });
 
@@ -149,14 +152,14 @@ test("an import recognises a variant whose options are reformatted, and warns if
   ])
     assert.equal((await importSuccessfully(world, file, "?dryRun=true")).added, 0, file);
   for (const file of ["name,price\nShoe,9", "product,options,sku,price\nShoes,size=43; color=red,B,9"])
-    assert.match(await warningsOf(world, file, "?dryRun=true"), /added beside "Shoe - 42 \/ red"/, file);
+    assert.match(await importWarnings(world, file, "?dryRun=true"), /added beside "Shoe - 42 \/ red"/, file);
 });
 
 test("an import is refused if a row with a shop system's id resembles an existing item that has no such id", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   await importSuccessfully(world, "name,size,price\nKettel,S,2\nKettel,L,3");
   const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";
-  assert.match(await refusal(world, file), /may be "Kettel - S"/);
+  assert.match(await importErrorMessage(world, file), /may be "Kettel - S"/);
   for (const query of ["?similar=same", ""])
     assert.equal((await importSuccessfully(world, file, query)).added, 0);
 });

@@ -7,21 +7,21 @@
  * `similar=ask`, a likely correction refuses the file with a question instead.
  */
 import { setImmediate } from "node:timers/promises";
-import type { SimilarRows } from "../../../features/imports/operation.ts";
+import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { FileWarning } from "../../spreadsheets/cells/file-notes.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
-import { integerId } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { stripIdDecimals } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemFileRow, optionsLabel, variantName } from "../../spreadsheets/columns/item-row.ts";
-import { hasOtherSku, isSameName, productOf } from "./item-likeness.ts";
+import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
 import { importLimits } from "./limits.ts";
 import { quoted } from "./quoted.ts";
 import type { FindItems, FindSources } from "./source-lookup.ts";
-import { differInMarks, spellingIndex } from "./spelling-index.ts";
+import { buildSpellingIndex, differInMarks } from "./spelling-index.ts";
 import { type StraySpelling, StraySpellings } from "./stray-spellings.ts";
 
 const { titlesCompared, rowsPerComparison } = importLimits;
@@ -30,12 +30,12 @@ const incompleteComparisonWarning: FileWarning = {
   warning: `Only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`,
 };
 
-const tooManyTitles: FileProblem = {
+const tooManyTitlesProblem: FileProblem = {
   problem: `The file has more than ${titlesCompared} new titles, which are too many to compare with the market's. If you have corrected titles, import those rows first. If all are new, say --similar new.`,
 };
 
 /** The corrected titles and options found in one pass over the file. The next pass uses them to match rows to items. */
-export interface Corrections {
+export interface TitleCorrections {
   /** Maps the `nameKey` of a title in the file to the title that the market has. */
   readonly titles: Map<string, string>;
   /**
@@ -59,7 +59,7 @@ interface SimilarPair {
  * Whether the shop system's handles or ids show that a row and an existing item are different goods. Bazaar 0.4 did not
  * store all ids, so the row's former identifiers are checked too.
  */
-function hasOtherId({ source, usesPool }: ItemFileRow, stored: ItemSource | undefined): boolean {
+function hasOtherSourceId({ source, usesPool }: ItemFileRow, stored: ItemSource | undefined): boolean {
   if (source === undefined || stored?.system !== source.stored.system) return false;
   return !(
     (source.id || usesPool) &&
@@ -69,7 +69,7 @@ function hasOtherId({ source, usesPool }: ItemFileRow, stored: ItemSource | unde
 
 const similarFlagAdvice = "If both are the same, say --similar same. If it is new, say --similar new.";
 
-function question({ row, item, titles, isVariant }: SimilarPair): FileProblem {
+function similarTitleQuestion({ row, item, titles, isVariant }: SimilarPair): FileProblem {
   const [now, before] = titles && !isVariant ? titles : [row.name ?? "", item.name];
   return {
     line: row.line,
@@ -77,7 +77,7 @@ function question({ row, item, titles, isVariant }: SimilarPair): FileProblem {
   };
 }
 
-const warning = ({ row, item }: SimilarPair, advice: string): FileWarning => ({
+const similarTitleWarning = ({ row, item }: SimilarPair, advice: string): FileWarning => ({
   line: row.line,
   warning: `${quoted(row.name ?? "")} is added beside ${quoted(item.name)}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`,
 });
@@ -88,60 +88,64 @@ const similarOptionAdvice =
 
 /** A key for a variant. It ignores the order of the options, and treats `42.0` and `42` as equal. */
 const variantKey = (product: string, options: readonly Pair[] = []): string =>
-  [product, ...options.map(({ name, value }) => nameKey(`${name}=${integerId(value)}`)).sort()]
+  [product, ...options.map(({ name, value }) => nameKey(`${name}=${stripIdDecimals(value)}`)).sort()]
     .map(nameKey)
     .join("\n");
 
 export class CorrectedTitles {
   /** The rows that add items, keyed by item name and by product name. Only the first row with each name is kept. */
-  readonly #rows = new Map<string, ItemFileRow>();
+  readonly #newRowsByTitle = new Map<string, ItemFileRow>();
   /** The rows that add items, keyed by `variantKey`. A row without a product is keyed by its name alone. */
-  readonly #variants = new Map<string, ItemFileRow>();
+  readonly #newRowsByVariant = new Map<string, ItemFileRow>();
   /** The rows that add items, keyed by description. The value is `null` if several rows share the description. */
-  readonly #descriptions = new Map<string, ItemFileRow | null>();
+  readonly #newRowsByDescription = new Map<string, ItemFileRow | null>();
   /** The product names (as `nameKey`s) in the rows that matched existing items, and those that the market has. */
-  readonly #inFile = new Set<string>();
-  readonly #inMarket = new Set<string>();
-  readonly #spellings = new StraySpellings();
+  readonly #productsInFile = new Set<string>();
+  readonly #productsInMarket = new Set<string>();
+  readonly #straySpellings = new StraySpellings();
   readonly #hasNoIds: boolean;
-  readonly #similar: SimilarRows;
+  readonly #similarRowsMode: SimilarRowMode;
   /** Whether a suspected correction refuses the file with a question, instead of only causing a warning. */
-  readonly #mayAsk: boolean;
+  readonly #refusesLikelyMatches: boolean;
   /** Whether a new row or an omitted item has no sku. */
   #lacksSku = false;
   #hasSkippedRows = false;
-  #respelling: ReturnType<typeof spellingIndex> | undefined;
+  #findSimilarTitle: ReturnType<typeof buildSpellingIndex> | undefined;
   /** The corrections that `check` has accepted. Empty until it has run. */
-  readonly corrections: Corrections = { titles: new Map(), items: new Map() };
+  readonly corrections: TitleCorrections = { titles: new Map(), items: new Map() };
 
   /** `hasNoIds` is true if the file comes from a shop system whose exports have no stable ids. */
-  constructor(hasNoIds: boolean, similar: SimilarRows = "warn") {
+  constructor(hasNoIds: boolean, similar: SimilarRowMode = "warn") {
     this.#hasNoIds = hasNoIds;
-    this.#similar = similar;
-    this.#mayAsk = similar === "ask" || similar === "same";
+    this.#similarRowsMode = similar;
+    this.#refusesLikelyMatches = similar === "ask" || similar === "same";
   }
 
   /** Records a row that matched an existing item. */
-  addKnown(row: ItemFileRow, item: ItemRow): void {
+  recordMatchedRow(row: ItemFileRow, item: ItemRow): void {
     const { variant, product = variant?.name, title } = row;
-    if (!this.#hasId(row)) this.#spellings.add(row, false);
-    if (title && this.#hasNoIds) this.#descriptions.set(nameKey(title), null);
+    if (!this.#hasSourceId(row)) this.#straySpellings.add(row, false);
+    if (title && this.#hasNoIds) this.#newRowsByDescription.set(nameKey(title), null);
     if (product === undefined) return;
-    this.#inFile.add(nameKey(product));
-    this.#inMarket.add(nameKey(productOf(item) ?? item.name));
+    this.#productsInFile.add(nameKey(product));
+    this.#productsInMarket.add(nameKey(productNameOf(item) ?? item.name));
   }
 
   /** Records a row that adds an item. */
-  add(row: ItemFileRow): void {
+  recordNewRow(row: ItemFileRow): void {
     const { name = "", sku, product, options } = row;
-    if (!this.#hasId(row)) this.#spellings.add(row, true);
+    if (!this.#hasSourceId(row)) this.#straySpellings.add(row, true);
     this.#lacksSku ||= sku === undefined;
-    this.#hasSkippedRows = this.#rows.size >= titlesCompared;
+    this.#hasSkippedRows = this.#newRowsByTitle.size >= titlesCompared;
     if (this.#hasSkippedRows) return;
-    for (const title of [name, product]) if (title && !this.#rows.has(title)) this.#rows.set(title, row);
+    for (const title of [name, product])
+      if (title && !this.#newRowsByTitle.has(title)) this.#newRowsByTitle.set(title, row);
     if (row.title)
-      this.#descriptions.set(nameKey(row.title), this.#descriptions.has(nameKey(row.title)) ? null : row);
-    if (!product || options?.length) this.#variants.set(variantKey(product ?? name, options), row);
+      this.#newRowsByDescription.set(
+        nameKey(row.title),
+        this.#newRowsByDescription.has(nameKey(row.title)) ? null : row,
+      );
+    if (!product || options?.length) this.#newRowsByVariant.set(variantKey(product ?? name, options), row);
   }
 
   /**
@@ -154,42 +158,48 @@ export class CorrectedTitles {
     find: FindItems,
     findSources: FindSources | undefined,
   ): Promise<readonly (FileWarning | FileProblem)[] | undefined> {
-    if (this.#rows.size === 0) return [];
-    const search = await this.#search(omittedItems(isInFile, find));
+    if (this.#newRowsByTitle.size === 0) return [];
+    const search = await this.#findSimilarPairs(readOmittedItems(isInFile, find));
     if (search === undefined) return undefined;
-    const strays = this.#similar === "new" ? [] : this.#spellings.found();
+    const strays = this.#similarRowsMode === "new" ? [] : this.#straySpellings.findStrays();
     const strayLines = new Set(strays.map(({ line }) => line));
     const likenesses = search.likenesses.filter(({ row }) => !strayLines.has(row.line));
-    const hasId = ({ row }: SimilarPair): boolean => this.#hasId(row);
+    const hasId = ({ row }: SimilarPair): boolean => this.#hasSourceId(row);
     const ids = likenesses.filter(hasId).map(({ item }) => item.id);
     const found = findSources && ids.length > 0 ? await findSources({ ids, handles: [], products: [] }) : [];
     if (found === undefined) return undefined;
     const sources = new Map(found.map(({ item, source }) => [item, source]));
     const isLikely = (one: SimilarPair): boolean =>
       one.degree !== "possible" &&
-      !(hasId(one) && (!findSources || hasOtherId(one.row, sources.get(one.item.id))));
+      !(hasId(one) && (!findSources || hasOtherSourceId(one.row, sources.get(one.item.id))));
     const doubts = [...Map.groupBy(likenesses, ({ row }) => row).values()].flatMap<FileWarning | FileProblem>(
       (all) => {
         const likely = all.filter(isLikely);
-        if (likely.length === 0) return all.slice(0, 1).map((one) => warning(one, spellingAdvice));
-        const problem = this.#decide(likely);
+        if (likely.length === 0)
+          return all.slice(0, 1).map((one) => similarTitleWarning(one, spellingAdvice));
+        const problem = this.#resolveSimilarItems(likely);
         if (problem === undefined) return [];
-        return this.#mayAsk ? problem : likely.slice(0, 1).map((one) => warning(one, similarOptionAdvice));
+        return this.#refusesLikelyMatches
+          ? problem
+          : likely.slice(0, 1).map((one) => similarTitleWarning(one, similarOptionAdvice));
       },
     );
-    for (const stray of strays) doubts.push(this.#decideStray(stray));
-    if (search.isComplete || !(this.#mayAsk || this.#lacksSku)) return doubts;
-    return [this.#mayAsk && this.#lacksSku ? tooManyTitles : incompleteComparisonWarning, ...doubts];
+    for (const stray of strays) doubts.push(this.#resolveStraySpelling(stray));
+    if (search.isComplete || !(this.#refusesLikelyMatches || this.#lacksSku)) return doubts;
+    return [
+      this.#refusesLikelyMatches && this.#lacksSku ? tooManyTitlesProblem : incompleteComparisonWarning,
+      ...doubts,
+    ];
   }
 
-  #hasId({ source }: ItemFileRow): boolean {
+  #hasSourceId({ source }: ItemFileRow): boolean {
     return source !== undefined && !this.#hasNoIds;
   }
 
-  #decideStray({ line, stray, usual }: StraySpelling): FileWarning | FileProblem {
-    if (this.#similar === "same") this.corrections.titles.set(nameKey(stray), usual);
+  #resolveStraySpelling({ line, stray, usual }: StraySpelling): FileWarning | FileProblem {
+    if (this.#similarRowsMode === "same") this.corrections.titles.set(nameKey(stray), usual);
     const doubt = `The file has both ${quoted(stray)} and ${quoted(usual)}, so units may count twice or escape their sale.`;
-    return this.#mayAsk
+    return this.#refusesLikelyMatches
       ? { line, problem: `${doubt} ${similarFlagAdvice}` }
       : { line, warning: `${doubt} ${similarOptionAdvice}` };
   }
@@ -199,14 +209,14 @@ export class CorrectedTitles {
    * any. If the row is accepted as an existing item, this records the correction. Its question then disappears in the
    * next pass.
    */
-  #decide(all: readonly SimilarPair[]): FileProblem | undefined {
+  #resolveSimilarItems(all: readonly SimilarPair[]): FileProblem | undefined {
     const certain = all.filter(({ degree }) => degree === "certain");
     const chosen = certain.length === 1 ? certain : all;
     const [first] = chosen;
-    if (first === undefined || (chosen !== certain && this.#similar === "new")) return undefined;
+    if (first === undefined || (chosen !== certain && this.#similarRowsMode === "new")) return undefined;
     const { row, item } = first;
     const variant = chosen.find(({ isVariant }) => isVariant);
-    const family = (one: ItemRow): string => productOf(one) ?? one.name;
+    const family = (one: ItemRow): string => productNameOf(one) ?? one.name;
     const rival = chosen.find(
       (one) => !isSameName(family(one.item), family(item)) || (one.isVariant && one.item !== variant?.item),
     );
@@ -215,54 +225,56 @@ export class CorrectedTitles {
         line: row.line,
         problem: `${quoted(row.name ?? "")} may be ${quoted(item.name)} or ${quoted(rival.item.name)} with a corrected title. If it is one of them, use the market's spelling. If it is new, say --similar new.`,
       };
-    if (chosen === certain || this.#similar === "same") {
+    if (chosen === certain || this.#similarRowsMode === "same") {
       for (const { titles } of chosen) if (titles) this.corrections.titles.set(nameKey(titles[0]), titles[1]);
-      const product = productOf(item);
+      const product = productNameOf(item);
       if (product && row.product) this.corrections.titles.set(nameKey(row.product), product);
       if (variant !== undefined)
         this.corrections.items.set(row.line, {
           item: variant.item,
-          options: productOf(variant.item) ? row.options : undefined,
+          options: productNameOf(variant.item) ? row.options : undefined,
         });
     }
-    return question(variant ?? first);
+    return similarTitleQuestion(variant ?? first);
   }
 
   /** Finds the omitted items that resemble a new row. Only those are kept, because all items may not fit in memory. */
-  async #search(pages: ItemPages): Promise<{ likenesses: SimilarPair[]; isComplete: boolean } | undefined> {
+  async #findSimilarPairs(
+    pages: ItemPages,
+  ): Promise<{ likenesses: SimilarPair[]; isComplete: boolean } | undefined> {
     const candidates: ItemRow[] = [];
     const descriptions = new Set<string>();
     let compared = 0;
     let hasSkippedItems = false;
     for await (const page of pages) {
       if (page === undefined) return undefined;
-      hasSkippedItems = !this.#mayAsk && compared >= titlesCompared;
+      hasSkippedItems = !this.#refusesLikelyMatches && compared >= titlesCompared;
       if (hasSkippedItems) break;
       compared += page.length;
       for (const item of page.filter((one) => !isRetired(one))) {
         this.#lacksSku ||= item.sku === undefined;
-        this.#inMarket.add(nameKey(productOf(item) ?? item.name));
+        this.#productsInMarket.add(nameKey(productNameOf(item) ?? item.name));
         const description = nameKey(item.title ?? "");
-        if (descriptions.has(description)) this.#descriptions.delete(description);
-        if (this.#descriptions.has(description)) descriptions.add(description);
-        if (this.#likenessesOf(item).length > 0) candidates.push(item);
+        if (descriptions.has(description)) this.#newRowsByDescription.delete(description);
+        if (this.#newRowsByDescription.has(description)) descriptions.add(description);
+        if (this.#findRowsSimilarTo(item).length > 0) candidates.push(item);
       }
     }
     // Compare the candidates again, because a resemblance also depends on titles and descriptions from later pages.
     const likenesses: SimilarPair[] = [];
     for (const [i, item] of candidates.entries()) {
       if (i % rowsPerComparison === 0) await setImmediate();
-      likenesses.push(...this.#likenessesOf(item));
+      likenesses.push(...this.#findRowsSimilarTo(item));
     }
     return { likenesses, isComplete: compared === 0 || !(hasSkippedItems || this.#hasSkippedRows) };
   }
 
-  #likenessesOf(item: ItemRow): readonly SimilarPair[] {
-    this.#respelling ??= spellingIndex(this.#rows.keys());
-    const found = [...this.#byOptions(item), ...this.#byDescription(item)];
-    for (const title of [item.name, productOf(item)]) {
-      const similar = title && this.#respelling(title);
-      if (similar) found.push(...this.#bySpelling(item, title, similar));
+  #findRowsSimilarTo(item: ItemRow): readonly SimilarPair[] {
+    this.#findSimilarTitle ??= buildSpellingIndex(this.#newRowsByTitle.keys());
+    const found = [...this.#matchByOptions(item), ...this.#matchByDescription(item)];
+    for (const title of [item.name, productNameOf(item)]) {
+      const similar = title && this.#findSimilarTitle(title);
+      if (similar) found.push(...this.#matchBySpelling(item, title, similar));
     }
     return found;
   }
@@ -271,13 +283,14 @@ export class CorrectedTitles {
    * Rates a resemblance in spelling. `title` is the item's name or product, and `similar` is the new row's name or
    * product.
    */
-  #bySpelling(item: ItemRow, title: string, similar: string): readonly SimilarPair[] {
-    const row = this.#rows.get(similar);
+  #matchBySpelling(item: ItemRow, title: string, similar: string): readonly SimilarPair[] {
+    const row = this.#newRowsByTitle.get(similar);
     // Different skus prove that two items differ, but not that their products differ.
     if (!row || (hasOtherSku(item, row) && (title === item.name || similar === row.name))) return [];
-    const [now, before] = [row.product ?? similar, productOf(item) ?? title];
+    const [now, before] = [row.product ?? similar, productNameOf(item) ?? title];
     const areBothKnown =
-      !isSameName(now, before) && (this.#inMarket.has(nameKey(now)) || this.#inFile.has(nameKey(before)));
+      !isSameName(now, before) &&
+      (this.#productsInMarket.has(nameKey(now)) || this.#productsInFile.has(nameKey(before)));
     const isLikely = !(areBothKnown || hasOtherSku(item, row) || differInMarks(title, similar));
     const isVariant = row.product !== undefined && title === item.name && similar === row.name;
     return [{ row, item, degree: isLikely ? "likely" : "possible", titles: [similar, title], isVariant }];
@@ -287,12 +300,12 @@ export class CorrectedTitles {
    * Finds the new row that has the item's description and price, and so may be the item with a reworded title. In an
    * ordinary spreadsheet new items often copy a description, so there the match is only "possible".
    */
-  #byDescription(item: ItemRow): readonly SimilarPair[] {
-    const row = item.title && this.#descriptions.get(nameKey(item.title));
+  #matchByDescription(item: ItemRow): readonly SimilarPair[] {
+    const row = item.title && this.#newRowsByDescription.get(nameKey(item.title));
     if (
       !row ||
       row.product ||
-      productOf(item) ||
+      productNameOf(item) ||
       hasOtherSku(item, row) ||
       row.priceMinor !== item.priceMinor
     )
@@ -305,11 +318,11 @@ export class CorrectedTitles {
   /**
    * Finds the new rows that have this item's product and options but another name, or that are named like its product.
    */
-  #byOptions(item: ItemRow): readonly SimilarPair[] {
+  #matchByOptions(item: ItemRow): readonly SimilarPair[] {
     const product = item.links?.product;
     const keys = product ? [variantKey(product.name, product.options), variantKey(product.name)] : [];
     const rows = keys
-      .flatMap((key) => this.#variants.get(key) ?? [])
+      .flatMap((key) => this.#newRowsByVariant.get(key) ?? [])
       .filter((row) => !hasOtherSku(item, row));
     return rows.map((row) => {
       const isNameless =
@@ -322,7 +335,7 @@ export class CorrectedTitles {
 /** Pages of the market's items. A page is `undefined` if it could not be read. */
 type ItemPages = AsyncIterable<readonly ItemRow[] | undefined>;
 
-async function* omittedItems(isInFile: (id: number) => boolean, find: FindItems): ItemPages {
+async function* readOmittedItems(isInFile: (id: number) => boolean, find: FindItems): ItemPages {
   for (let id = 1; ; ) {
     const ids: number[] = [];
     for (; ids.length < rowsPerComparison; id++) if (!isInFile(id)) ids.push(id);

@@ -1,7 +1,7 @@
 /** Receives a file as a request's body. Any content type is accepted, because the format is detected from the bytes. */
 
 import {
-  header,
+  headerValue,
   isLastReplySent,
   type NodeHttpContext,
   respondProblem,
@@ -10,25 +10,27 @@ import { appendBytes, isCrossOrigin } from "../../http/request/json-body.ts";
 import { malformed, type Problem, problem } from "../../http/request/problem.ts";
 import { importLimits } from "./limits.ts";
 
-const tooLarge = problem(
+const fileTooLargeProblem = problem(
   "too-large",
   `The file is larger than ${importLimits.fileBytes / 1024 / 1024} MiB. Split it into smaller ones, each with the column names.`,
 );
 
 /** The content types of HTML forms, which browsers send without a CORS preflight. */
-const formTypes = /^(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\b/i;
+const formContentTypes = /^(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\b/i;
 
-function headProblem(http: NodeHttpContext): Problem | undefined {
+function checkUploadHeaders(http: NodeHttpContext): Problem | undefined {
   const { request } = http;
-  const type = header(request, "content-type");
+  const type = headerValue(request, "content-type");
   if (type !== undefined && /^multipart\//i.test(type))
     return problem("unsupported-media-type", "Send the file itself as the body, not as a form.");
-  if ((type === undefined || formTypes.test(type)) && isCrossOrigin(http))
+  if ((type === undefined || formContentTypes.test(type)) && isCrossOrigin(http))
     return problem("unsupported-media-type", "Send Content-Type: text/csv.");
-  const encoding = header(request, "content-encoding");
+  const encoding = headerValue(request, "content-encoding");
   if (encoding !== undefined && encoding.toLowerCase() !== "identity")
     return problem("unsupported-media-type", "Send the file without Content-Encoding.");
-  return Number(header(request, "content-length")) > importLimits.fileBytes ? tooLarge : undefined;
+  return Number(headerValue(request, "content-length")) > importLimits.fileBytes
+    ? fileTooLargeProblem
+    : undefined;
 }
 
 /**
@@ -38,13 +40,13 @@ function headProblem(http: NodeHttpContext): Problem | undefined {
 export function receiveFile(http: NodeHttpContext): Promise<Uint8Array | undefined> {
   const { request } = http;
   const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>();
-  let wrong = headProblem(http);
+  let wrong = checkUploadHeaders(http);
   let bytes: Buffer = Buffer.alloc(0);
   let length = 0;
   request.on("data", (chunk: Buffer) => {
     const before = length;
     length += chunk.length;
-    if (length > importLimits.fileBytes) wrong ??= tooLarge;
+    if (length > importLimits.fileBytes) wrong ??= fileTooLargeProblem;
     if (wrong === undefined) {
       bytes = appendBytes(bytes, before, chunk);
       return;

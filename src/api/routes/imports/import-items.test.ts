@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { decodeCommand } from "../../../app/schema.ts";
 import {
   type Answer,
-  call,
+  fetchAnswer,
   shareWorld,
   statusAndReason,
   worldFor,
@@ -24,50 +24,57 @@ interface ImportReply {
   readonly changes: readonly { readonly values: object }[];
 }
 
-async function send(
+async function postImport(
   file: string,
   query = "",
 ): Promise<{ readonly answer: Answer; readonly reply: ImportReply }> {
-  const answer = await call(`${world.url}/stocks/import${query}`, { method: "POST", body: file });
+  const answer = await fetchAnswer(`${world.url}/stocks/import${query}`, { method: "POST", body: file });
   return { answer, reply: answer.body.data as unknown as ImportReply };
 }
 
-const counts = ({ added, changed, unchanged }: ImportReply): readonly number[] => [added, changed, unchanged];
+const importCounts = ({ added, changed, unchanged }: ImportReply): readonly number[] => [
+  added,
+  changed,
+  unchanged,
+];
 
-async function item(name: string): Promise<readonly unknown[]> {
+async function readStockPriceAndSku(name: string): Promise<readonly unknown[]> {
   const { data } = (await world.get(`/stocks/${encodeURIComponent(name)}`)).body;
   return [data.quantity, data.priceMinor, data.sku];
 }
 
 test("importing a file adds and updates items, and importing it again changes nothing", async () => {
   const file = "Artikel;EAN;Preis;Bestand\nKäse;4006381333931;3,50;12\nFishCo;;18,99;999\n";
-  const trial = await send(file, "?dryRun=true");
-  assert.deepEqual(counts(trial.reply), [1, 1, 0]);
+  const trial = await postImport(file, "?dryRun=true");
+  assert.deepEqual(importCounts(trial.reply), [1, 1, 0]);
   assert.equal((await world.get("/stocks/K%C3%A4se")).status, 404);
-  assert.deepEqual(counts((await send(file)).reply), [1, 1, 0]);
-  assert.deepEqual(await item("Käse"), [12, 350, "4006381333931"]);
-  const [stock, price] = await item("FishCo");
+  assert.deepEqual(importCounts((await postImport(file)).reply), [1, 1, 0]);
+  assert.deepEqual(await readStockPriceAndSku("Käse"), [12, 350, "4006381333931"]);
+  const [stock, price] = await readStockPriceAndSku("FishCo");
   assert.equal(price, 1_899);
   assert.notEqual(stock, 999, "the quantity may be old, so the stock is kept");
   // Count only import commands, because the front-end may submit others at any time, such as acknowledgements.
   const importCommands = (): number =>
-    [...world.market.seen.keys()].filter((hex) =>
+    [...world.market.commandCounts.keys()].filter((hex) =>
       decodeCommand(Buffer.from(hex, "hex")).kind.endsWith("-import"),
     ).length;
   const submitted = importCommands();
   assert.ok(submitted > 0);
-  const again = await send(file);
-  assert.deepEqual(counts(again.reply), [0, 0, 2]);
+  const again = await postImport(file);
+  assert.deepEqual(importCounts(again.reply), [0, 0, 2]);
   assert.equal(again.reply.keptStocks, 1);
   assert.equal(importCommands(), submitted, "nothing was submitted");
-  assert.deepEqual((await send(file, "?setStock=true")).reply.changed, 1);
-  assert.equal((await item("FishCo"))[0], 999);
+  assert.deepEqual((await postImport(file, "?setStock=true")).reply.changed, 1);
+  assert.equal((await readStockPriceAndSku("FishCo"))[0], 999);
 });
 
 test("a sku that a spreadsheet has mangled (423 for 00423, 4.00638E+12) is accepted for an item with the same name, but refused for a new one", async () => {
-  await send("name,sku,price\nA,00423,1\nB,4006381333948,1\n");
-  assert.deepEqual(counts((await send("name,sku,price\nA,423,1\nB,4.00638E+12,1\n")).reply), [0, 0, 2]);
-  const { answer } = await send("name,sku,price\nNew,4.00638E+12,1\n");
+  await postImport("name,sku,price\nA,00423,1\nB,4006381333948,1\n");
+  assert.deepEqual(
+    importCounts((await postImport("name,sku,price\nA,423,1\nB,4.00638E+12,1\n")).reply),
+    [0, 0, 2],
+  );
+  const { answer } = await postImport("name,sku,price\nNew,4.00638E+12,1\n");
   assert.match(
     answer.body.error?.message ?? "",
     /^Nothing was imported\. Line 2: The sku .* shortened by a spreadsheet/,
@@ -76,9 +83,9 @@ test("a sku that a spreadsheet has mangled (423 for 00423, 4.00638E+12) is accep
 
 test("an import with invalid rows imports nothing, and a dry run lists every problem with its line number", async () => {
   const file = "name,sku,price\nGood,,1\n,S-1,1\nFree,,\nGood,,2\n1234,,1\nA,4006381333931,1\n";
-  const { answer } = await send(file);
+  const { answer } = await postImport(file);
   assert.deepEqual(statusAndReason(answer), [422, "file-refused"]);
-  const { reply } = await send(file, "?dryRun=true");
+  const { reply } = await postImport(file, "?dryRun=true");
   assert.deepEqual(
     reply.problems.map(({ line }) => line),
     [3, 4, 5, 6, 7],
@@ -86,96 +93,99 @@ test("an import with invalid rows imports nothing, and a dry run lists every pro
   assert.equal((await world.get("/stocks/Good")).status, 404);
 });
 
-const refusal = async (file: string, query = ""): Promise<string> =>
-  (await send(file, query)).answer.body.error?.message ?? "none";
+const importErrorMessage = async (file: string, query = ""): Promise<string> =>
+  (await postImport(file, query)).answer.body.error?.message ?? "none";
 
-const warningsOf = async (file: string, query = ""): Promise<string> =>
-  (await send(file, query)).reply.warnings
+const importWarnings = async (file: string, query = ""): Promise<string> =>
+  (await postImport(file, query)).reply.warnings
     .map(({ line, warning }) => `${line ?? "file"}: ${warning}`)
     .join("\n");
 
 test('an import reads "Regular price" and "Stock On Hand" rather than similar headings, unless the `column` parameter names others', async () => {
   const file = "SKU,Name,Sale price,Regular price,In stock?,Stock On Hand\nC-1,Cap,16,18,1,40\n";
-  const { reply } = await send(file);
+  const { reply } = await postImport(file);
   assert.deepEqual(reply.columns, {
     name: "Name",
     sku: "SKU",
     price: "Regular price",
     quantity: "Stock On Hand",
   });
-  assert.deepEqual([reply.warnings, await item("Cap")], [[], [40, 1_800, "C-1"]]);
-  await send(file.replace("C-1", "other"), "?column=price=Sale+price&column=sku%3D");
-  assert.deepEqual(await item("Cap"), [40, 1_600, "C-1"]);
-  assert.deepEqual(statusAndReason((await send(file, "?column=cost=SKU")).answer), [400, "malformed"]);
-  assert.match(await refusal("name,Cost\nHat,5\n"), /needs a price.* --column price=.* column=NAME=HEADING/);
+  assert.deepEqual([reply.warnings, await readStockPriceAndSku("Cap")], [[], [40, 1_800, "C-1"]]);
+  await postImport(file.replace("C-1", "other"), "?column=price=Sale+price&column=sku%3D");
+  assert.deepEqual(await readStockPriceAndSku("Cap"), [40, 1_600, "C-1"]);
+  assert.deepEqual(statusAndReason((await postImport(file, "?column=cost=SKU")).answer), [400, "malformed"]);
+  assert.match(
+    await importErrorMessage("name,Cost\nHat,5\n"),
+    /needs a price.* --column price=.* column=NAME=HEADING/,
+  );
 });
 
 test("an import warns if two headings could both be the quantity column", async () => {
   assert.match(
-    await warningsOf("Name,Price,Units,Stock On Hand\nTea,3,12,40\n", "?dryRun=true"),
+    await importWarnings("Name,Price,Units,Stock On Hand\nTea,3,12,40\n", "?dryRun=true"),
     /^file: "Units" was read\. Both "Units" .* "Stock On Hand" .* --column quantity="Stock On Hand"/,
   );
 });
 
 test('with `setStock`, stock is replaced only from a column that clearly holds unit counts, not from a 0/1 "In stock" column', async () => {
-  await send("name,sku,price,quantity\nMug,M-1,5,40\n");
+  await postImport("name,sku,price,quantity\nMug,M-1,5,40\n");
   const setStock = "?setStock=true";
   for (const heading of ["In stock?", "Shelf"])
     assert.match(
-      await refusal(`SKU,${heading}\nM-1,1\n`, setStock),
+      await importErrorMessage(`SKU,${heading}\nM-1,1\n`, setStock),
       /ignored: "(In|Sh).* --column quantity=/,
     );
   const doubt = /"In stock" has only 0 and 1, .* --column quantity="In stock"/;
-  assert.match(await refusal("SKU,In stock\nM-1,1\n", setStock), doubt);
-  assert.match(await warningsOf("SKU,In stock\nM-1,1\n"), doubt);
+  assert.match(await importErrorMessage("SKU,In stock\nM-1,1\n", setStock), doubt);
+  assert.match(await importWarnings("SKU,In stock\nM-1,1\n"), doubt);
   for (const file of ["sku,price\nM-1,5\n", "sku,quantity\nM-1,\n"])
     assert.equal(
-      await warningsOf(file, setStock),
+      await importWarnings(file, setStock),
       "file: No stock is replaced, because no row has a quantity.",
     );
-  assert.equal((await item("Mug"))[0], 40);
-  assert.equal(await warningsOf("SKU,In stock\nM-1,1\n", `${setStock}&column=quantity=In+stock`), "");
-  assert.equal((await item("Mug"))[0], 1);
+  assert.equal((await readStockPriceAndSku("Mug"))[0], 40);
+  assert.equal(await importWarnings("SKU,In stock\nM-1,1\n", `${setStock}&column=quantity=In+stock`), "");
+  assert.equal((await readStockPriceAndSku("Mug"))[0], 1);
 });
 
 test("an import warns how many new items start with a stock of 0", async () => {
   const trial = "?dryRun=true";
   assert.match(
-    await warningsOf("name,price,Shelf\nX,1,5\nY,1,6\nFishCo,1,7\n", trial),
+    await importWarnings("name,price,Shelf\nX,1,5\nY,1,6\nFishCo,1,7\n", trial),
     /^file: 2 new items start with a stock of 0, because no column .* --column quantity=/,
   );
   assert.equal(
-    await warningsOf("name,price,quantity\nX,1,\nY,1,0\n", trial),
+    await importWarnings("name,price,quantity\nX,1,\nY,1,0\n", trial),
     "file: 1 new item starts with a stock of 0, because the quantity is empty.",
   );
 });
 
 test("a row named differently from the item it matches is refused if it matched by product id, and gets a warning if by sku", async () => {
-  await send("Product ID,Name,Price\n901,Grüner Tee,18\n");
+  await postImport("Product ID,Name,Price\n901,Grüner Tee,18\n");
   const hose = "Product ID,Name,Price\n901,Garden Hose,99\n";
   assert.match(
-    await refusal(hose),
+    await importErrorMessage(hose),
     /The id "901" belongs to "Grüner Tee", but the row calls it "Garden Hose"/,
   );
-  assert.deepEqual(counts((await send(hose, "?column=sku=")).reply), [1, 0, 0]);
-  assert.deepEqual(await item("Grüner Tee"), [0, 1_800, "901"]);
-  assert.equal(await warningsOf("Product ID,Name,Price\n901,GRÜNER  TEE,19\n"), "");
+  assert.deepEqual(importCounts((await postImport(hose, "?column=sku=")).reply), [1, 0, 0]);
+  assert.deepEqual(await readStockPriceAndSku("Grüner Tee"), [0, 1_800, "901"]);
+  assert.equal(await importWarnings("Product ID,Name,Price\n901,GRÜNER  TEE,19\n"), "");
   const reported = /^2: The sku "901" belongs to "Grüner Tee", but the row calls it "Sencha"/;
-  assert.match(await warningsOf("SKU,Name,Price\n901,Sencha,20\n"), reported);
+  assert.match(await importWarnings("SKU,Name,Price\n901,Sencha,20\n"), reported);
   assert.match(
-    await warningsOf("Product ID,Name,Price\n901,Sencha,21\n", "?column=sku=Product+ID"),
+    await importWarnings("Product ID,Name,Price\n901,Sencha,21\n", "?column=sku=Product+ID"),
     reported,
   );
-  assert.deepEqual(await item("Grüner Tee"), [0, 2_100, "901"]);
+  assert.deepEqual(await readStockPriceAndSku("Grüner Tee"), [0, 2_100, "901"]);
 });
 
 test("an import with an empty body, no recognised columns or invalid parameters is refused", async () => {
-  assert.match((await send("")).answer.body.error?.message ?? "", /body is empty/);
-  assert.match((await send("a,b\n1,2\n")).answer.body.error?.message ?? "", /No row has column names/);
-  assert.equal((await send("name\nA\n", "?dryrun=true")).answer.status, 400);
-  assert.equal((await send("name\nA\n", "?decimal=dot")).answer.status, 400);
+  assert.match((await postImport("")).answer.body.error?.message ?? "", /body is empty/);
+  assert.match((await postImport("a,b\n1,2\n")).answer.body.error?.message ?? "", /No row has column names/);
+  assert.equal((await postImport("name\nA\n", "?dryrun=true")).answer.status, 400);
+  assert.equal((await postImport("name\nA\n", "?decimal=dot")).answer.status, 400);
   const foreign = { origin: "http://elsewhere.example", "content-type": "text/plain" };
-  const { status } = await call(`${world.url}/stocks/import`, {
+  const { status } = await fetchAnswer(`${world.url}/stocks/import`, {
     method: "POST",
     body: "name\nA\n",
     headers: foreign,
@@ -186,16 +196,22 @@ test("an import with an empty body, no recognised columns or invalid parameters 
 test("an import gets 401 without the operator's token, and 503 if the market's rules version is too old", async (t) => {
   const guarded = await worldFor(t, { token: "secret" });
   const url = "/stocks/import";
-  assert.equal((await call(guarded.url + url, { method: "POST", body: "name,price\nA,1\n" })).status, 401);
+  assert.equal(
+    (await fetchAnswer(guarded.url + url, { method: "POST", body: "name,price\nA,1\n" })).status,
+    401,
+  );
   const older = await worldFor(t, { rules: 3 });
-  assert.equal((await call(older.url + url, { method: "POST", body: "name,price\nA,1\n" })).status, 503);
+  assert.equal(
+    (await fetchAnswer(older.url + url, { method: "POST", body: "name,price\nA,1\n" })).status,
+    503,
+  );
 });
 
 test("an exception during an import fails that request without ending the process", async (t) => {
   const broken = t.mock.method(ImportPlan.prototype, "compare", () =>
     Promise.reject(new RangeError("broken")),
   );
-  assert.deepEqual(statusAndReason((await send("name,price\nE,1\n")).answer), [500, "internal"]);
+  assert.deepEqual(statusAndReason((await postImport("name,price\nE,1\n")).answer), [500, "internal"]);
   broken.mock.restore();
-  assert.deepEqual(counts((await send("name,price\nE,1\n")).reply), [1, 0, 0]);
+  assert.deepEqual(importCounts((await postImport("name,price\nE,1\n")).reply), [1, 0, 0]);
 });

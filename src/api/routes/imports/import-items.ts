@@ -5,30 +5,30 @@
 
 import { setImmediate } from "node:timers/promises";
 import { latestRules, rulesOf } from "../../../app/schema.ts";
-import { importSettings, similarRows } from "../../../features/imports/operation.ts";
+import { importSettings, similarRowModes } from "../../../features/imports/operation.ts";
 import { foundSource } from "../../../features/imports/sources.ts";
 import type { Codec } from "../../../lib/codec.ts";
-import { settingsOf } from "../../../lib/command-line/setting.ts";
+import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import type { Position } from "../../../lib/units.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
 import { accessSince, correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import { answerFailure } from "../../http/handler-failure.ts";
+import { respondHandlerFailure } from "../../http/handler-failure.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt } from "../../http/reads/read-services.ts";
-import { hasRules } from "../../http/request/has-rules.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
+  addPositionHeader,
   type NodeHttpContext,
   respondData,
   respondProblem,
-  withPosition,
 } from "../../http/request/http-context.ts";
 import type { ErrorKind } from "../../http/request/problem.ts";
-import { type Problem, problem, readTimedOut, unsupported } from "../../http/request/problem.ts";
+import { type Problem, problem, readTimedOut, rulesVersionProblem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
-import { actorOf } from "../../http/route.ts";
+import { actorForCommands } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { anyText, oneOfWords, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
@@ -39,7 +39,7 @@ import type { ReadResult } from "../../http/services/replica-client.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { readNamedColumns } from "../../spreadsheets/columns/named-columns.ts";
 import { openItemFile } from "../../spreadsheets/item-file.ts";
-import type { Corrections } from "./corrected-titles.ts";
+import type { TitleCorrections } from "./corrected-titles.ts";
 import { receiveFile } from "./file-body.ts";
 import { ImportLocations } from "./import-locations.ts";
 import { ImportPlan } from "./import-plan.ts";
@@ -55,7 +55,7 @@ export const importOptions = {
   setStock: parameter("Quantities replace the stock of existing items.", queryBoolean),
   similar: parameter(
     "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, and `same` or `new` says what they are. Default: `warn`, unless the market runs with `--import-similar ask`.",
-    oneOfWords(...similarRows),
+    oneOfWords(...similarRowModes),
   ),
   decimal: parameter(
     "What separates the decimals of numbers, if the file does not tell.",
@@ -76,25 +76,28 @@ export const importOptions = {
 
 type ImportOptions = ValuesOf<typeof importOptions>;
 
-export const lineProblem = namedSchema("FileProblem", reply({ problem: string }, { line: integer }));
+export const fileProblemSchema = namedSchema("FileProblem", reply({ problem: string }, { line: integer }));
 
-const headings = describe(
+const headingsField = describe(
   "The file's headings, if another choice of columns may fix the problem.",
   array(string),
 );
 
-export const fileRefused: ErrorKind = {
+export const fileRefusedError: ErrorKind = {
   reason: "file-refused",
   status: 422,
   meaning: "The file cannot be imported. `problems` says why.",
-  facts: { problemCount: integer, problems: array(reply({ problem: string }, { line: integer, headings })) },
+  facts: {
+    problemCount: integer,
+    problems: array(reply({ problem: string }, { line: integer, headings: headingsField })),
+  },
 };
 
 const adviceAfterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
 
 export class ItemImports {
   readonly #context: RouteContext;
-  readonly #slot = new ImportSlot();
+  readonly #importSlot = new ImportSlot();
 
   constructor(context: RouteContext) {
     this.#context = context;
@@ -105,17 +108,17 @@ export class ItemImports {
     const early =
       options.note === undefined
         ? undefined
-        : unsupported(this.#context.replicas.rules, accessSince, "notes");
+        : rulesVersionProblem(this.#context.replicas.rules, accessSince, "notes");
     if (early !== undefined) return respondProblem(http, early);
-    return this.#slot.run(http, () => {
+    return this.#importSlot.run(http, () => {
       http.request.socket.setTimeout(importLimits.replyMs);
-      return this.#import(http, options).catch((error: unknown) =>
-        answerFailure(call, error, "import", adviceAfterFailure),
+      return this.#receiveAndImport(http, options).catch((error: unknown) =>
+        respondHandlerFailure(call, error, "import", adviceAfterFailure),
       );
     });
   }
 
-  async #import(http: NodeHttpContext, options: ImportOptions): Promise<void> {
+  async #receiveAndImport(http: NodeHttpContext, options: ImportOptions): Promise<void> {
     const bytes = await receiveFile(http);
     if (bytes !== undefined) await this.#importFile(http, bytes, options);
   }
@@ -124,40 +127,43 @@ export class ItemImports {
     http: NodeHttpContext,
     bytes: Uint8Array,
     options: ImportOptions,
-    earlier: readonly Corrections[] = [],
+    earlier: readonly TitleCorrections[] = [],
   ): Promise<void> {
     const { currency, digits: decimals } = this.#context.renderer;
     const {
       dryRun = false,
       setStock = false,
       decimal,
-      similar = settingsOf(importSettings, this.#context.config).importSimilar,
+      similar = readSettingValues(importSettings, this.#context.config).importSimilar,
       note,
       column: namedColumns = new Map(),
       ...others
     } = options;
     const mark = decimal && ({ decimalMark: decimal === "comma" ? "," : "." } as const);
     const at = await this.#currentPosition();
-    const locations = at === undefined ? undefined : await this.#locations(at);
+    const locations = at === undefined ? undefined : await this.#readLocations(at);
     if (at === undefined || locations === undefined) return respondProblem(http, readTimedOut);
     if (options.location !== undefined && locations.find(options.location) === undefined)
-      return respondProblem(http, fileRefusalOf([{ problem: locations.missing(options.location) }], 1));
+      return respondProblem(
+        http,
+        fileRefusedProblem([{ problem: locations.notFoundMessage(options.location) }], 1),
+      );
     const { rules } = this.#context.replicas;
-    const hasIntegrityRules = hasRules(rules, integritySince);
+    const hasIntegrityRules = hasRulesVersion(rules, integritySince);
     const reading = {
       lacksShipping: !hasIntegrityRules,
       currency,
       decimals,
       namedColumns,
       formerTitles: new Map(earlier.flatMap(({ titles }) => [...titles])),
-      hasLocations: locations.hasOthers,
+      hasLocations: locations.hasNonDefaultLocations,
       ...mark,
       ...others,
     };
     const file = await openItemFile(bytes, reading, () => setImmediate());
-    if ("problem" in file) return respondProblem(http, fileRefusalOf([file], 1));
+    if ("problem" in file) return respondProblem(http, fileRefusedProblem([file], 1));
     const wrong = setStock ? setStockProblem(file) : undefined;
-    if (wrong !== undefined) return respondProblem(http, fileRefusalOf([wrong], 1));
+    if (wrong !== undefined) return respondProblem(http, fileRefusedProblem([wrong], 1));
     const comparison = {
       setStock,
       similar,
@@ -167,36 +173,36 @@ export class ItemImports {
       decimals,
     };
     const plan = new ImportPlan(file, comparison, rulesOf(latestRules).itemsMax, locations);
-    const find: FindItems = (keys) => this.#find("matching", keys, itemsTable.row, at);
-    const findSources: FindSources = (keys) => this.#find("item-sources", keys, foundSource, at);
-    const findRelatives: FindRelatives = (keys) => this.#find("item-relatives", keys, foundSource, at);
+    const find: FindItems = (keys) => this.#lookUpRows("matching", keys, itemsTable.row, at);
+    const findSources: FindSources = (keys) => this.#lookUpRows("item-sources", keys, foundSource, at);
+    const findRelatives: FindRelatives = (keys) => this.#lookUpRows("item-relatives", keys, foundSource, at);
     const isCompared = await plan.compare(
       find,
       hasIntegrityRules ? findSources : undefined,
-      hasRules(rules, correctionsSince) ? findRelatives : undefined,
+      hasRulesVersion(rules, correctionsSince) ? findRelatives : undefined,
     );
     if (!isCompared) return respondProblem(http, readTimedOut);
     // Return without `await`, so that this plan can be garbage-collected while the file is compared again.
     if (plan.corrections && earlier.length < importLimits.repeatedComparisons)
       return this.#importFile(http, bytes, options, [...earlier, plan.corrections]);
     const early = plan.hasLinks
-      ? unsupported(this.#context.replicas.rules, stockSince, "products, uses and locations")
+      ? rulesVersionProblem(this.#context.replicas.rules, stockSince, "products, uses and locations")
       : undefined;
     if (early !== undefined) return respondProblem(http, early);
     let position: Position | undefined;
     let isInterrupted = false;
     if (!dryRun && plan.problemCount > 0)
-      return respondProblem(http, fileRefusalOf(plan.problems, plan.problemCount));
-    if (plan.problemCount === 0 && plan.parts.length > 0 && (hasIntegrityRules || !dryRun)) {
+      return respondProblem(http, fileRefusedProblem(plan.problems, plan.problemCount));
+    if (plan.problemCount === 0 && plan.encodedParts.length > 0 && (hasIntegrityRules || !dryRun)) {
       const result = await submitImport(
         this.#context,
-        plan.parts,
-        actorOf(this.#context, http, note),
+        plan.encodedParts,
+        actorForCommands(this.#context, http, note),
         dryRun,
       );
       if (typeof result !== "object") position = result;
       else if (dryRun && result.reason.startsWith("import-")) isInterrupted = true;
-      else if (dryRun && isAboutFile(result)) plan.refuse(result.message);
+      else if (dryRun && isCausedByFile(result)) plan.addMarketProblem(result.message);
       else return respondProblem(http, result);
     }
     const summary = {
@@ -207,7 +213,7 @@ export class ItemImports {
     return respondData(
       http,
       JSON.stringify(summary),
-      position === undefined ? [] : withPosition([], position),
+      position === undefined ? [] : addPositionHeader([], position),
     );
   }
 
@@ -219,9 +225,9 @@ export class ItemImports {
     return new Promise((resolve) => barriers.getPosition(now() + orderTimes.readDeadlineMs, resolve));
   }
 
-  #locations(at: Position): Promise<ImportLocations | undefined> {
+  #readLocations(at: Position): Promise<ImportLocations | undefined> {
     const { replicas, now } = this.#context;
-    if (!hasRules(replicas.rules, stockSince)) return Promise.resolve(new ImportLocations());
+    if (!hasRulesVersion(replicas.rules, stockSince)) return Promise.resolve(new ImportLocations());
     return new Promise((resolve) => {
       replicas.ask(
         { kind: "locations" },
@@ -240,15 +246,15 @@ export class ItemImports {
    * Looks up items, or their sources, in a state at or after position `at`. Resolves to undefined if the read fails.
    * The market detects it if the rows change again before the import is applied.
    */
-  async #find<Row>(
+  async #lookUpRows<Row>(
     kind: "matching" | "item-sources" | "item-relatives",
-    keys: Keys,
+    keys: LookupKeys,
     row: Codec<Row>,
     at: Position,
   ): Promise<readonly Row[] | undefined> {
     const inHalves = async (): Promise<readonly Row[] | undefined> => {
-      const first = await this.#find(kind, halfOf(keys, 0), row, at);
-      const second = first && (await this.#find(kind, halfOf(keys, 1), row, at));
+      const first = await this.#lookUpRows(kind, takeHalfOfKeys(keys, 0), row, at);
+      const second = first && (await this.#lookUpRows(kind, takeHalfOfKeys(keys, 1), row, at));
       return first && second && [...first, ...second];
     };
     const keyCount = Object.values(keys).flat().length;
@@ -272,18 +278,18 @@ export class ItemImports {
 }
 
 /** Whether a refusal was caused by the file's contents. Other refusals concern the caller, or are temporary. */
-const isAboutFile = ({ status }: Problem): boolean => [404, 409, 422].includes(status);
+const isCausedByFile = ({ status }: Problem): boolean => [404, 409, 422].includes(status);
 
-type Keys = Readonly<Record<string, readonly unknown[]>>;
+type LookupKeys = Readonly<Record<string, readonly unknown[]>>;
 
-function halfOf(keys: Keys, half: number): Keys {
+function takeHalfOfKeys(keys: LookupKeys, half: number): LookupKeys {
   let index = 0;
   return Object.fromEntries(
     Object.entries(keys).map(([name, all]) => [name, all.filter(() => index++ % 2 === half)]),
   );
 }
 
-export function fileRefusalOf(problems: readonly FileProblem[], problemCount: number): Problem {
+export function fileRefusedProblem(problems: readonly FileProblem[], problemCount: number): Problem {
   const [first] = problems;
   const where = first?.line === undefined ? "" : `Line ${first.line}: `;
   const more = problemCount > 1 ? ` There are ${problemCount - 1} more problems.` : "";
@@ -294,5 +300,5 @@ export function fileRefusalOf(problems: readonly FileProblem[], problemCount: nu
       ? ""
       : ` By HTTP, --${flag} is the parameter ${flag}.`;
   const message = `Nothing was imported. ${where}${first?.problem ?? ""}${byHttp}${more}`;
-  return problem(fileRefused, message, { problemCount, problems });
+  return problem(fileRefusedError, message, { problemCount, problems });
 }

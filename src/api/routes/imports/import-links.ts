@@ -21,57 +21,59 @@ interface UsedItem {
 
 export class ImportLinks {
   /** The market's items that were looked up, keyed by name. `undefined` means that the market has no such item. */
-  readonly #stored = new Map<string, UsedItem | undefined>();
+  readonly #marketItemsByName = new Map<string, UsedItem | undefined>();
   /** The items that the file adds or renames, keyed by their new names. */
-  readonly #given = new Map<string, UsedItem>();
+  readonly #fileItemsByName = new Map<string, UsedItem>();
   /**
    * The existing items that the file makes into bundles, and the existing items that it makes into components of
    * bundles.
    */
-  readonly #users = new Set<ItemId>();
-  readonly #used = new Set<ItemId>();
+  readonly #bundleIds = new Set<ItemId>();
+  readonly #componentIds = new Set<ItemId>();
   readonly #products = new Map<string, { variants: number; readonly first: ProductRequest }>();
 
   /** Returns those of these item names that still have to be looked up in the market. */
-  unknown(names: readonly string[]): readonly string[] {
-    const open = names.filter((name) => !this.#stored.has(nameKey(name)) && !this.#given.has(nameKey(name)));
+  namesToLookUp(names: readonly string[]): readonly string[] {
+    const open = names.filter(
+      (name) => !this.#marketItemsByName.has(nameKey(name)) && !this.#fileItemsByName.has(nameKey(name)),
+    );
     return [...new Set(open)];
   }
 
   /** Records the result of a lookup. `items` are the market's items with these names. */
-  learn(names: readonly string[], items: readonly ItemRow[]): void {
-    for (const name of names) this.#stored.set(nameKey(name), undefined);
+  recordLookup(names: readonly string[], items: readonly ItemRow[]): void {
+    for (const name of names) this.#marketItemsByName.set(nameKey(name), undefined);
     for (const { id, name, links } of items)
-      this.#stored.set(nameKey(name), { id, name, hasUses: links?.uses !== undefined });
+      this.#marketItemsByName.set(nameKey(name), { id, name, hasUses: links?.uses !== undefined });
   }
 
   /** Records an item that the file adds or renames. */
-  name(pool: UsedItem): void {
-    this.#given.set(nameKey(pool.name), pool);
+  recordFileItem(pool: UsedItem): void {
+    this.#fileItemsByName.set(nameKey(pool.name), pool);
   }
 
   /** Whether every component item in `uses` has been found, in the market or in the rows so far. */
-  knows(uses: readonly NamedUse[]): boolean {
-    return uses.every(({ name }) => this.#pool(name) !== undefined);
+  canResolveUses(uses: readonly NamedUse[]): boolean {
+    return uses.every(({ name }) => this.#findUsedItem(name) !== undefined);
   }
 
   /**
    * Finds the items that a bundle's `uses` names, or returns an error message. `user` is the bundle's id, if it already
    * exists.
    */
-  resolve(uses: readonly NamedUse[], user: ItemId | undefined): UsesRequest | string {
-    if (user !== undefined && uses.length > 0) this.#users.add(user);
+  resolveUses(uses: readonly NamedUse[], user: ItemId | undefined): UsesRequest | string {
+    if (user !== undefined && uses.length > 0) this.#bundleIds.add(user);
     const resolved: UsesRequest[number][] = [];
     for (const { name, units } of uses) {
-      const pool = this.#pool(name);
+      const pool = this.#findUsedItem(name);
       if (pool === undefined)
         return `The row uses ${quoted(name)}, but neither the market nor the file has such an item. Correct the name, or add a row for it.`;
       const { id } = pool;
-      if (pool.hasUses || (id !== undefined && this.#users.has(id)))
+      if (pool.hasUses || (id !== undefined && this.#bundleIds.has(id)))
         return `${quoted(pool.name)} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
-      if (user !== undefined && this.#used.has(user))
+      if (user !== undefined && this.#componentIds.has(user))
         return "This item cannot use other items, because an earlier row makes it a component of a bundle, and bundles cannot be nested. List these items in that row's uses column instead.";
-      if (id !== undefined) this.#used.add(id);
+      if (id !== undefined) this.#componentIds.add(id);
       resolved.push({
         item: id === undefined ? { kind: "name", name: pool.name } : { kind: "id", id },
         units,
@@ -85,7 +87,7 @@ export class ImportLinks {
    * first row, because the market may receive this variant before that row. Returns an error message on a conflict, or
    * on too many variants.
    */
-  join(request: ProductRequest): ProductRequest | string {
+  joinProduct(request: ProductRequest): ProductRequest | string {
     const key = foldName(request.name);
     const product = this.#products.get(key) ?? { variants: 0, first: request };
     this.#products.set(key, product);
@@ -97,7 +99,7 @@ export class ImportLinks {
     return terms === undefined ? request : { ...request, terms };
   }
 
-  #pool(name: string): UsedItem | undefined {
-    return this.#given.get(nameKey(name)) ?? this.#stored.get(nameKey(name));
+  #findUsedItem(name: string): UsedItem | undefined {
+    return this.#fileItemsByName.get(nameKey(name)) ?? this.#marketItemsByName.get(nameKey(name));
   }
 }

@@ -12,24 +12,24 @@ import { quoted } from "./quoted.ts";
 export class ImportLocations {
   readonly added: LocationDefinition[] = [];
   /** The names of the locations whose stock is not for sale. */
-  readonly aside = new Set<string>();
-  readonly #all = new Map<string, LocationDefinition>();
+  readonly notForSaleNames = new Set<string>();
+  readonly #locationsByName = new Map<string, LocationDefinition>();
 
   constructor(existing: readonly LocationDefinition[] = []) {
-    for (const location of [{ name: defaultLocation, sells: true }, ...existing]) this.#keep(location);
+    for (const location of [{ name: defaultLocation, sells: true }, ...existing]) this.#register(location);
   }
 
-  get hasOthers(): boolean {
-    return this.#all.size > 1;
+  get hasNonDefaultLocations(): boolean {
+    return this.#locationsByName.size > 1;
   }
 
   find(name: string): LocationDefinition | undefined {
-    return this.#all.get(nameKey(name));
+    return this.#locationsByName.get(nameKey(name));
   }
 
   /** The error message for a location name that `find` does not know. */
-  missing(name: string): string {
-    const names = Array.from(this.#all.values(), (location) => location.name);
+  notFoundMessage(name: string): string {
+    const names = Array.from(this.#locationsByName.values(), (location) => location.name);
     return `There is no location ${quoted(name)}. Choose one of ${listHeadings(names)}, or add it with POST /locations.`;
   }
 
@@ -42,15 +42,15 @@ export class ImportLocations {
     const name = comparableText(given);
     const wrong = textProblem(name) ?? newTextProblem(name);
     if (wrong !== undefined) return `The location ${quoted(name)} ${wrong}.`;
-    if (this.#all.size === requestLimits.locationsMax)
+    if (this.#locationsByName.size === requestLimits.locationsMax)
       return `The location ${quoted(name)} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
     this.added.push({ name, sells });
-    return this.#keep({ name, sells });
+    return this.#register({ name, sells });
   }
 
-  #keep(location: LocationDefinition): LocationDefinition {
-    this.#all.set(nameKey(location.name), location);
-    if (!location.sells) this.aside.add(location.name);
+  #register(location: LocationDefinition): LocationDefinition {
+    this.#locationsByName.set(nameKey(location.name), location);
+    if (!location.sells) this.notForSaleNames.add(location.name);
     return location;
   }
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { itemId, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { describeExported } from "../../spreadsheets/columns/exported-item.ts";
+import { formatExportedCell } from "../../spreadsheets/columns/exported-item.ts";
 import { openItemFile } from "../../spreadsheets/item-file.ts";
 import { ImportPlan } from "./import-plan.ts";
 import { importLimits } from "./limits.ts";
@@ -20,9 +20,9 @@ const items = ["A", "B"].map(
     },
   }),
 );
-const [a, b] = items.map((item) => describeExported(item, "here"));
+const [a, b] = items.map((item) => formatExportedCell(item, "here"));
 
-async function plan(text: string, itemsMax = 10): Promise<ImportPlan> {
+async function planImport(text: string, itemsMax = 10): Promise<ImportPlan> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2 }, async () => {});
   assert.ok(!("problem" in file));
   const made = new ImportPlan(
@@ -37,7 +37,7 @@ async function plan(text: string, itemsMax = 10): Promise<ImportPlan> {
 test("an import plan reports two rows that would give two items the same name or sku", async () => {
   const cases = [`C,1,${a}\nC,2,${b}`, `A,9,${a}\nB,9,${b}`, `C,1,${a}\nc,2,`];
   for (const rows of cases) {
-    const { problems } = await plan(`name,sku,as exported,price\n${rows.replaceAll("\n", ",1\n")},1\n`);
+    const { problems } = await planImport(`name,sku,as exported,price\n${rows.replaceAll("\n", ",1\n")},1\n`);
     assert.deepEqual(
       problems.map(({ line, problem }) => [line, /^Line 2 is about the same item/.test(problem)]),
       [[3, true]],
@@ -48,10 +48,10 @@ test("an import plan reports two rows that would give two items the same name or
 
 test("planning an import stops reading the file once it adds more items than a market can have", async () => {
   const rows = Array.from({ length: 1_000 }, (_, i) => `N${i},1`);
-  const { added, problems } = await plan(`name,price\n${rows.join("\n")}`, 300);
+  const { added, problems } = await planImport(`name,price\n${rows.join("\n")}`, 300);
   assert.equal(added, 2 * importLimits.rowsPerComparison);
   assert.match(problems[0]?.problem ?? "", /more than 300 items/);
-  assert.equal((await plan(`name,price\n${rows.join("\n")}`, 1_000)).problemCount, 0);
+  assert.equal((await planImport(`name,price\n${rows.join("\n")}`, 1_000)).problemCount, 0);
 });
 
 test("the import warns when a price drops to 0", async () => {

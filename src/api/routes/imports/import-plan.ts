@@ -3,7 +3,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { ImportRow } from "../../../features/imports/import-rows.ts";
 import { importRow } from "../../../features/imports/import-rows.ts";
-import type { SimilarRows } from "../../../features/imports/operation.ts";
+import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import type { ItemId } from "../../../lib/units.ts";
@@ -17,31 +17,31 @@ import type { FileStock, ItemFileRow, TableVariant } from "../../spreadsheets/co
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
 import { endOfTurn } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
-import { CorrectedTitles, type Corrections } from "./corrected-titles.ts";
+import { CorrectedTitles, type TitleCorrections } from "./corrected-titles.ts";
 import { ImportLinks } from "./import-links.ts";
 import { ImportLocations } from "./import-locations.ts";
 import {
-  type Comparison,
   type ComparisonOptions,
-  compareMatched,
+  compareMatchedRow,
   compareRow,
   exponentWarning,
   type ItemDifference,
+  type RowComparison,
   unreadOptionsNote,
 } from "./item-comparison.ts";
 import { importLimits } from "./limits.ts";
 import { type ListedChange, listedChange } from "./listed-change.ts";
 import { quoted } from "./quoted.ts";
-import { missedOrdersWarning, saleNotes } from "./sale-warnings.ts";
+import { rowSaleWarnings, unshippedOrdersWarning } from "./sale-warnings.ts";
 import {
-  type Candidates,
+  type CandidateItems,
   type FindItems,
   type FindRelatives,
   type FindSources,
   lookUpCandidates,
 } from "./source-lookup.ts";
 import { SourceMatcher } from "./source-matcher.ts";
-import { asMove, quantitiesOf } from "./stock-comparison.ts";
+import { expressAsMove, rowQuantities } from "./stock-comparison.ts";
 import { TableMatcher } from "./table-matcher.ts";
 
 interface PlannedRow {
@@ -51,15 +51,15 @@ interface PlannedRow {
 }
 
 interface PlanOptions extends Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals"> {
-  readonly similar?: SimilarRows | undefined;
-  readonly recognized?: Corrections["items"] | undefined;
+  readonly similar?: SimilarRowMode | undefined;
+  readonly recognized?: TitleCorrections["items"] | undefined;
 }
 
 /**
  * Chooses how many rows to compare in the next batch. Each batch reads all variants of the products that it mentions,
  * so the batch size grows to the number of variants of the largest product.
  */
-function rowsPerComparison({ byProduct }: Candidates): number {
+function nextBatchSize({ byProduct }: CandidateItems): number {
   let rows: number = importLimits.rowsPerComparison;
   for (const [product, variants] of byProduct) if (product !== "") rows = Math.max(rows, variants.length);
   return rows;
@@ -86,7 +86,7 @@ export class ImportPlan {
   readonly changes: ListedChange[] = [];
   readonly problems: FileProblem[] = [];
   /** The encoded changes, split into parts that are each submitted as one command. */
-  readonly parts: Uint8Array[] = [];
+  readonly encodedParts: Uint8Array[] = [];
   readonly #writer = new ByteWriter(importLimits.partBytes + 1_024);
   readonly #file: ItemFile;
   readonly #options: ComparisonOptions & PlanOptions;
@@ -95,10 +95,10 @@ export class ImportPlan {
   #locationsWritten = 0;
   readonly #links = new ImportLinks();
   /** Rows whose changes are written last, such as bundles that use an item which a later row may add. */
-  readonly #waiting: PlannedRow[] = [];
-  readonly #matcher: SourceMatcher;
+  readonly #postponedRows: PlannedRow[] = [];
+  readonly #sourceMatcher: SourceMatcher;
   readonly #tableMatcher = new TableMatcher();
-  readonly #titles: CorrectedTitles;
+  readonly #correctedTitles: CorrectedTitles;
   #rowsPerComparison: number = importLimits.rowsPerComparison;
   #findSources: FindSources | undefined;
   #findRelatives: FindRelatives | undefined;
@@ -106,21 +106,27 @@ export class ImportPlan {
    * The line of the file that mentions each item, keyed by the item's id, new name or new sku. Used to detect
    * duplicates.
    */
-  readonly #lines = new Map<ItemId | string, number>();
+  readonly #linesByItem = new Map<ItemId | string, number>();
   /**
    * Problems about existing items that new rows may duplicate as variants. Each is reported unless the item has its own
    * row.
    */
-  readonly #splitItems = new Map<ItemId, FileProblem>();
+  readonly #possibleDuplicates = new Map<ItemId, FileProblem>();
 
   /** `itemsMax`: the most items that the market can have. */
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
     const { shop, columns, hasMereIds, mayHaveTotals, meaningAt } = file;
     this.#file = file;
-    this.#titles = new CorrectedTitles(shop?.hasNoIds === true, options.similar);
-    this.#matcher = new SourceMatcher(file);
+    this.#correctedTitles = new CorrectedTitles(shop?.hasNoIds === true, options.similar);
+    this.#sourceMatcher = new SourceMatcher(file);
     this.#options = {
-      ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals, aside: locations.aside },
+      ...{
+        ...options,
+        columns: new Set(columns.keys()),
+        hasMereIds,
+        mayHaveTotals,
+        aside: locations.notForSaleNames,
+      },
       meaningAt,
       ...(shop && {
         shopFile: shop.isInventory ? "inventory" : "catalog",
@@ -141,7 +147,7 @@ export class ImportPlan {
     this.#findRelatives = findRelatives;
     for (const store of this.#file.stores) {
       const problem = this.#locations.findOrAdd(store);
-      if (typeof problem === "string") this.#report({ problem });
+      if (typeof problem === "string") this.#reportProblem({ problem });
     }
     if (this.problemCount > 0) return true;
     let rows: ItemFileRow[] = [];
@@ -150,7 +156,7 @@ export class ImportPlan {
       // Invalid rows also count towards yielding to the event loop, because a file may contain nothing else.
       if (++read % importLimits.rowsPerComparison === 0 || row === endOfTurn) await setImmediate();
       if (row === endOfTurn) continue;
-      if ("problem" in row) this.#report(row);
+      if ("problem" in row) this.#reportProblem(row);
       else if ("isSkipped" in row) this.skipped++;
       else rows.push(row);
       if (rows.length < this.#rowsPerComparison) continue;
@@ -158,40 +164,45 @@ export class ImportPlan {
       rows = [];
       if (this.added <= this.#itemsMax) continue;
       const problem = `The file adds more than ${this.#itemsMax} items, which is more than a market can have. The rest was not read.`;
-      this.#report({ problem });
+      this.#reportProblem({ problem });
       return true;
     }
     if (!(await this.#compareRows(rows, find))) return false;
-    const deferred = this.#matcher.takeDeferred();
+    const deferred = this.#sourceMatcher.takeDeferred();
     for (let start = 0; start < deferred.length; start += importLimits.rowsPerComparison)
       if (!(await this.#compareRows(deferred.slice(start, start + importLimits.rowsPerComparison), find)))
         return false;
-    for (const { row, item, source } of this.#matcher.omittedVariants()) {
-      const planned = this.#count(row, compareMatched(row, item, this.#options), source);
-      if (planned !== undefined) this.#waiting.push(planned);
+    for (const { row, item, source } of this.#sourceMatcher.editsOfOmittedVariants()) {
+      const planned = this.#recordOutcome(row, compareMatchedRow(row, item, this.#options), source);
+      if (planned !== undefined) this.#postponedRows.push(planned);
     }
-    for (const [id, question] of this.#splitItems) if (!this.#lines.has(id)) this.#report(question);
+    for (const [id, question] of this.#possibleDuplicates)
+      if (!this.#linesByItem.has(id)) this.#reportProblem(question);
     if (this.problemCount === 0 && !(await this.#checkTitles(find))) return false;
-    for (const planned of this.#waiting) {
+    for (const planned of this.#postponedRows) {
       if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
       this.#writeChange(planned);
     }
-    if (this.#writer.length > 0) this.parts.push(this.#writer.finish());
+    if (this.#writer.length > 0) this.encodedParts.push(this.#writer.finish());
     return true;
   }
 
   /** The title corrections, if some new rows turned out to be existing items. The file must then be compared again. */
-  get corrections(): Corrections | undefined {
-    const { corrections } = this.#titles;
+  get corrections(): TitleCorrections | undefined {
+    const { corrections } = this.#correctedTitles;
     return corrections.titles.size + corrections.items.size > 0 ? corrections : undefined;
   }
 
   async #checkTitles(find: FindItems): Promise<boolean> {
-    const isInFile = (id: number): boolean => this.#lines.has(id as ItemId);
+    const isInFile = (id: number): boolean => this.#linesByItem.has(id as ItemId);
     // Older rules versions cannot find an item by a shop system's id, so stored ids are not looked up there.
-    const doubts = await this.#titles.check(isInFile, find, this.#findRelatives && this.#findSources);
+    const doubts = await this.#correctedTitles.check(
+      isInFile,
+      find,
+      this.#findRelatives && this.#findSources,
+    );
     if (doubts === undefined) return false;
-    for (const doubt of doubts) if ("problem" in doubt) this.#report(doubt);
+    for (const doubt of doubts) if ("problem" in doubt) this.#reportProblem(doubt);
     const warnings = doubts.filter((doubt) => "warning" in doubt);
     this.warningCount += warnings.length;
     // A reply lists only a limited number of warnings, so put those about similar titles first: they matter most.
@@ -200,16 +211,16 @@ export class ImportPlan {
   }
 
   async #compareRows(given: readonly ItemFileRow[], find: FindItems): Promise<boolean> {
-    const rows = given.flatMap((row) => this.#located(row) ?? []);
+    const rows = given.flatMap((row) => this.#normalizeLocations(row) ?? []);
     for (const location of this.#locations.added.slice(this.#locationsWritten)) {
-      this.#write({ kind: "add-location", ...location });
+      this.#writeImportRow({ kind: "add-location", ...location });
       this.#locationsWritten++;
       this.hasLinks = true;
     }
     if (rows.length === 0) return true;
     const found = await lookUpCandidates(rows, find, this.#findSources, this.#findRelatives);
     if (found === undefined) return false;
-    this.#rowsPerComparison = rowsPerComparison(found);
+    this.#rowsPerComparison = nextBatchSize(found);
     const changes: PlannedRow[] = [];
     for (const [i, row] of rows.entries()) {
       const perTurn = row.variant ? importLimits.variantsPerTurn : importLimits.rowsPerComparison;
@@ -217,23 +228,24 @@ export class ImportPlan {
       const planned = this.#compareRow(row, found);
       if (planned !== undefined) changes.push(planned);
     }
-    const used = this.#links.unknown(
+    const used = this.#links.namesToLookUp(
       changes.flatMap(({ change }) => change.links.uses?.map(({ name }) => name) ?? []),
     );
     for (let start = 0; start < used.length; start += importLimits.rowsPerComparison) {
       const names = used.slice(start, start + importLimits.rowsPerComparison);
       const pools = await find({ ids: [], names, skus: [] });
       if (pools === undefined) return false;
-      this.#links.learn(names, pools);
+      this.#links.recordLookup(names, pools);
     }
     for (const planned of changes) {
       const { change } = planned;
       const { uses = [] } = change.links;
-      if (this.#links.knows(uses)) this.#writeChange(planned);
-      else this.#waiting.push(planned);
-      if (change.kind === "added") this.#links.name({ name: change.item.name, hasUses: uses.length > 0 });
+      if (this.#links.canResolveUses(uses)) this.#writeChange(planned);
+      else this.#postponedRows.push(planned);
+      if (change.kind === "added")
+        this.#links.recordFileItem({ name: change.item.name, hasUses: uses.length > 0 });
       else if (change.edit.texts?.name !== undefined)
-        this.#links.name({
+        this.#links.recordFileItem({
           id: change.item.id,
           name: change.edit.texts.name,
           hasUses: change.item.links?.uses !== undefined,
@@ -246,7 +258,7 @@ export class ImportPlan {
    * Returns the row with its locations spelt as in the market. Reports a problem and returns undefined if one is
    * unusable.
    */
-  #located(row: ItemFileRow): ItemFileRow | undefined {
+  #normalizeLocations(row: ItemFileRow): ItemFileRow | undefined {
     if (row.stocks === undefined) return row;
     const { addsLocations, columns } = this.#file;
     const stocks: FileStock[] = [];
@@ -254,104 +266,113 @@ export class ImportPlan {
       const location = addsLocations
         ? this.#locations.findOrAdd({ name })
         : (this.#locations.find(name) ??
-          `${this.#locations.missing(name)} To add all that the file names, say ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
-      if (typeof location === "string") return void this.#report({ line: row.line, problem: location });
+          `${this.#locations.notFoundMessage(name)} To add all that the file names, say ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
+      if (typeof location === "string")
+        return void this.#reportProblem({ line: row.line, problem: location });
       stocks.push({ location: location.name, quantity });
     }
     return { ...row, stocks };
   }
 
-  #compareRow(row: ItemFileRow, found: Candidates): PlannedRow | undefined {
+  #compareRow(row: ItemFileRow, found: CandidateItems): PlannedRow | undefined {
     const { line } = row;
-    this.hasQuantities ||= quantitiesOf(row).length > 0;
-    this.#warn(line, exponentWarning(row, found.items));
+    this.hasQuantities ||= rowQuantities(row).length > 0;
+    this.#addWarning(line, exponentWarning(row, found.items));
     const isOwn = row.exported?.isFrom(this.#options.market);
     this.hasForeignRows ||= isOwn === false;
     const [added] = this.#locations.added;
     if (
       isOwn &&
       added !== undefined &&
-      row.exported?.hadUnitsBesides(quantitiesOf(row).map(({ location }) => location))
+      row.exported?.hadUnitsBesides(rowQuantities(row).map(({ location }) => location))
     ) {
       const problem = `The file adds the location ${quoted(added.name)}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
-      return void this.#report({ line, problem });
+      return void this.#reportProblem({ line, problem });
     }
     const { item: recognized, options } = this.#options.recognized?.get(line) ?? {};
     if (row.source !== undefined && this.#findSources !== undefined) {
-      const match = this.#matcher.match(row, row.source, found);
-      if (typeof match === "string") return void this.#report({ line, problem: match });
+      const match = this.#sourceMatcher.match(row, row.source, found);
+      if (typeof match === "string") return void this.#reportProblem({ line, problem: match });
       return (
         match &&
-        this.#count(row, compareMatched(match.row, match.item ?? recognized, this.#options), match.source)
+        this.#recordOutcome(
+          row,
+          compareMatchedRow(match.row, match.item ?? recognized, this.#options),
+          match.source,
+        )
       );
     }
     if (recognized !== undefined)
-      return this.#count(
+      return this.#recordOutcome(
         row,
-        compareMatched({ ...row, ...(options && { options }) }, recognized, this.#options),
+        compareMatchedRow({ ...row, ...(options && { options }) }, recognized, this.#options),
       );
     if (row.variant !== undefined) return this.#compareVariant(row, row.variant, found);
     const names = [row.coded, row.otherName === undefined ? undefined : { name: row.otherName }];
-    const known = names.find((one) => one && found.items.named(one.name));
+    const known = names.find((one) => one && found.items.withName(one.name));
     const compared = compareRow({ ...row, ...known }, found.items, this.#options);
-    const base = row.baseName === undefined ? undefined : found.items.named(row.baseName);
-    if (compared.kind === "added" && base && base.sku === undefined) this.#mayRepeat(line, base);
-    return this.#count(row, compared);
+    const base = row.baseName === undefined ? undefined : found.items.withName(row.baseName);
+    if (compared.kind === "added" && base && base.sku === undefined) this.#notePossibleDuplicate(line, base);
+    return this.#recordOutcome(row, compared);
   }
 
-  #compareVariant(row: ItemFileRow, variant: TableVariant, found: Candidates): PlannedRow | undefined {
+  #compareVariant(row: ItemFileRow, variant: TableVariant, found: CandidateItems): PlannedRow | undefined {
     const { line } = row;
     const match = this.#tableMatcher.match(row, variant, found);
-    if (typeof match === "string") return void this.#report({ line, problem: match });
+    if (typeof match === "string") return void this.#reportProblem({ line, problem: match });
     if (match === undefined)
-      return this.#count(row, {
+      return this.#recordOutcome(row, {
         kind: "skipped",
         note: "The row is skipped, because it is a product, whose variants are the items.",
       });
     const { source, note, rivals = [] } = match;
     const compared = compareRow(match.row, found.items, this.#options);
-    if (compared.kind === "added") for (const item of rivals) this.#mayRepeat(line, item);
+    if (compared.kind === "added") for (const item of rivals) this.#notePossibleDuplicate(line, item);
     if (note && (compared.kind === "added" || compared.kind === "changed")) this.#file.notes.add(line, note);
-    return this.#count(row, compared, this.#findSources && source);
+    return this.#recordOutcome(row, compared, this.#findSources && source);
   }
 
-  #mayRepeat(line: number, item: ItemRow): void {
+  #notePossibleDuplicate(line: number, item: ItemRow): void {
     if (isRetired(item)) return;
     const problem = `This row may duplicate the existing item ${quoted(item.name)}, so its units may count twice: the file lists that name with several skus or options, or with other options than before. If a row is about that item, give the row and the item the same sku. Otherwise add that item's row to the file, or retire it.`;
-    this.#splitItems.set(item.id, { line, problem });
+    this.#possibleDuplicates.set(item.id, { line, problem });
   }
 
   /**
    * Records a row's outcome in the plan's counts, warnings and problems. Returns the change to write, if there is one.
    */
-  #count(row: ItemFileRow, compared: Comparison, source?: ItemSource): PlannedRow | undefined {
+  #recordOutcome(row: ItemFileRow, compared: RowComparison, source?: ItemSource): PlannedRow | undefined {
     const { line } = row;
-    if (compared.kind === "impossible") return void this.#report({ line, problem: compared.problem });
+    if (compared.kind === "impossible") return void this.#reportProblem({ line, problem: compared.problem });
     if ("note" in compared) this.#file.notes.add(line, compared.note);
     if (compared.kind === "skipped") return void this.skipped++;
-    const earlier = this.#lineBefore(line, compared);
+    const earlier = this.#findDuplicateLine(line, compared);
     if (earlier !== undefined) {
       const problem = `Line ${earlier} is about the same item. Delete one of them, or give them different names and skus.`;
-      return void this.#report({ line, problem });
+      return void this.#reportProblem({ line, problem });
     }
     this[compared.kind]++;
     if (compared.kind === "added") {
-      if (quantitiesOf(row).length === 0 && !compared.item.hasNoStock) this.addedWithoutQuantity++;
+      if (rowQuantities(row).length === 0 && !compared.item.hasNoStock) this.addedWithoutQuantity++;
       const { name: product, options = [] } = compared.links.product ?? {};
-      this.#titles.add({ ...row, name: compared.item.name, ...(product && { product, options }) });
+      this.#correctedTitles.recordNewRow({
+        ...row,
+        name: compared.item.name,
+        ...(product && { product, options }),
+      });
     } else {
-      this.#titles.addKnown(row, compared.item);
+      this.#correctedTitles.recordMatchedRow(row, compared.item);
       const unread = unreadOptionsNote(row, compared, this.#file.possibleOptions);
       if (unread !== undefined) this.#file.notes.add(line, unread);
-      this.#warn(line, compared.warning);
+      this.#addWarning(line, compared.warning);
       if (compared.keptStock) this.keptStocks++;
     }
-    this.#warn(line, missedOrdersWarning(compared));
-    for (const note of saleNotes(compared)) this.#file.notes.add(line, note);
+    this.#addWarning(line, unshippedOrdersWarning(compared));
+    for (const note of rowSaleWarnings(compared)) this.#file.notes.add(line, note);
     if (compared.kind === "unchanged") return source && { line, source, change: compared };
     if (this.changes.length < importLimits.listed) this.changes.push(listedChange(line, compared));
-    const product = compared.links.product && this.#links.join(compared.links.product);
-    if (typeof product === "string") return void this.#report({ line, problem: product });
+    const product = compared.links.product && this.#links.joinProduct(compared.links.product);
+    if (typeof product === "string") return void this.#reportProblem({ line, problem: product });
     return {
       line,
       source,
@@ -360,56 +381,57 @@ export class ImportPlan {
   }
 
   /** Returns the earlier line, if any, that concerns the same item or gives an item the same new name or sku. */
-  #lineBefore(line: number, change: ItemDifference): number | undefined {
+  #findDuplicateLine(line: number, change: ItemDifference): number | undefined {
     const keys: (ItemId | string)[] = [];
     if (change.kind !== "added") keys.push(change.item.id);
     const { name, sku } = change.kind === "added" ? change.item : (change.edit.texts ?? {});
     if (name !== undefined) keys.push(`name ${foldName(name)}`);
     if (sku !== undefined) keys.push(`sku ${sku}`);
-    const earlier = keys.map((key) => this.#lines.get(key)).find((found) => found !== undefined);
-    for (const key of keys) this.#lines.set(key, line);
+    const earlier = keys.map((key) => this.#linesByItem.get(key)).find((found) => found !== undefined);
+    for (const key of keys) this.#linesByItem.set(key, line);
     return earlier;
   }
 
   #writeChange({ line, change, source }: PlannedRow): void {
     const { product, uses: named } = change.links;
-    const uses = named && this.#links.resolve(named, change.kind === "added" ? undefined : change.item.id);
-    if (typeof uses === "string") return this.#report({ line, problem: uses });
+    const uses =
+      named && this.#links.resolveUses(named, change.kind === "added" ? undefined : change.item.id);
+    if (typeof uses === "string") return this.#reportProblem({ line, problem: uses });
     const { stocks } = change.kind === "added" ? change.item : change.edit;
     this.hasLinks ||= product !== undefined || uses !== undefined || stocks !== undefined;
     if (change.kind === "added")
-      return this.#write({
+      return this.#writeImportRow({
         kind: "add-item",
         ...(source && { source }),
         item: { ...change.item, ...(product && { product }), ...(uses?.length && { uses }) },
       });
     const { item, edit } = change;
-    return this.#write({
+    return this.#writeImportRow({
       ...{ kind: "edit-item", item: { kind: "id", id: item.id }, ...edit },
       ...(edit.delta !== undefined && { supplied: stockAt(item).supplied }),
       ...(product !== undefined && { product }),
       ...(uses !== undefined && { uses }),
       ...(source && { source }),
-      ...(this.#findSources && asMove(edit, this.#locations.aside)),
+      ...(this.#findSources && expressAsMove(edit, this.#locations.notForSaleNames)),
     });
   }
 
-  #write(row: ImportRow): void {
+  #writeImportRow(row: ImportRow): void {
     importRow.write(this.#writer, row);
-    if (this.#writer.length >= importLimits.partBytes) this.parts.push(this.#writer.finish());
+    if (this.#writer.length >= importLimits.partBytes) this.encodedParts.push(this.#writer.finish());
   }
 
   /** Adds a problem that the market found during a dry run. */
-  refuse(problem: string): void {
-    this.#report({ problem });
+  addMarketProblem(problem: string): void {
+    this.#reportProblem({ problem });
   }
 
-  #warn(line: number, warning: string | undefined): void {
+  #addWarning(line: number, warning: string | undefined): void {
     if (warning !== undefined && ++this.warningCount <= importLimits.listed)
       this.warnings.push({ line, warning });
   }
 
-  #report(found: FileProblem): void {
+  #reportProblem(found: FileProblem): void {
     this.problemCount++;
     if (this.problems.length < importLimits.listed) this.problems.push(found);
   }

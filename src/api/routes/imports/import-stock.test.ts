@@ -6,15 +6,22 @@ import {
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { readRecords } from "../../spreadsheets/cells/table-records.ts";
-import { exportOf, importSuccessfully, refusal, send } from "./import.test-support.ts";
+import {
+  exportItemsText,
+  importErrorMessage,
+  importSuccessfully,
+  postImport,
+} from "./import.test-support.ts";
 
 /**
  * Exports the market's items as CSV, and returns each item's non-empty cells by heading, except the `as exported`
  * column.
  */
-async function itemsOf(world: World): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
+async function exportedCellsByItem(
+  world: World,
+): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
   const [headings = [], ...rows] = Array.from(
-    readRecords([await exportOf(world)], ","),
+    readRecords([await exportItemsText(world)], ","),
     ({ cells }) => cells,
   );
   const cellsOf = (row: readonly string[]) =>
@@ -24,7 +31,7 @@ async function itemsOf(world: World): Promise<Readonly<Record<string, Readonly<R
   return Object.fromEntries(rows.map((row) => [row[0] ?? "", cellsOf(row)]));
 }
 
-const shop = [
+const shopCsv = [
   "name,price,product,options,product terms,uses,quantity,quantity @ north,not for sale @ damaged,quantity @ empty",
   "Family,60,,,,Hall=4; Pen\\; blue=1,,,,",
   "Early,10,,,,Hall=1,20,,,",
@@ -36,15 +43,15 @@ const shop = [
 
 test("importing one market's export into another market creates the same products, bundles and locations", async (t) => {
   const [first, second] = await Promise.all([worldFor(t), worldFor(t)]);
-  const plain = await exportOf(first);
+  const plain = await exportItemsText(first);
   assert.match(plain, /^name,sku,title,topic,price,quantity,retired,[a-z ,]*,unit,as exported\r\n.*,v1:/);
-  const outcome = await importSuccessfully(first, shop);
+  const outcome = await importSuccessfully(first, shopCsv);
   assert.deepEqual(outcome.addedLocations, [
     { name: "north", sells: true },
     { name: "damaged", sells: false },
     { name: "empty", sells: true },
   ]);
-  const items = await itemsOf(first);
+  const items = await exportedCellsByItem(first);
   assert.deepEqual(items.Family, { price: "60", uses: "Hall=4; Pen\\; blue=1" });
   assert.deepEqual(items.Early, { price: "10", "quantity @ default": "20", uses: "Hall=1" });
   assert.deepEqual(items["Air - 43"], {
@@ -52,19 +59,19 @@ test("importing one market's export into another market creates the same product
     ...{ product: "Air", options: "size=43", "product terms": "max per customer=1" },
   });
   assert.equal((await first.get("/stocks/Family")).body.data.quantity, 9);
-  const file = await exportOf(first);
+  const file = await exportItemsText(first);
   const again = await importSuccessfully(first, file);
   assert.deepEqual([again.format, again.added, again.changed], ["bazaar", 0, 0]);
   assert.equal((await importSuccessfully(first, plain)).changed, 0, "an export from before the locations");
   assert.deepEqual((await importSuccessfully(second, file)).addedLocations, outcome.addedLocations);
-  assert.deepEqual(await itemsOf(second), items);
+  assert.deepEqual(await exportedCellsByItem(second), items);
 });
 
 test("importing an edited export applies only the edits, exactly once, even after units were sold", async (t) => {
   const world = await worldFor(t);
-  await importSuccessfully(world, shop);
-  const before = await itemsOf(world);
-  const file = await exportOf(world);
+  await importSuccessfully(world, shopCsv);
+  const before = await exportedCellsByItem(world);
+  const file = await exportItemsText(world);
   const order = { lines: [{ name: "Air - 42 / a=b", quantity: 1 }], from: ["north"], customer: "c" };
   assert.equal((await world.post("/orders", order)).body.error, undefined);
   const edited = file
@@ -72,7 +79,7 @@ test("importing an edited export applies only the edits, exactly once, even afte
     .replace(",Air,size=43,", ",,,")
     .replace(/^Hall,/m, "Arena,")
     .replace(",Hall=1,", ",Arena=2,");
-  assert.match(await refusal(world, edited), /"Air - 43" would escape the limits/);
+  assert.match(await importErrorMessage(world, edited), /"Air - 43" would escape the limits/);
   const limit = (maxPerCustomer: number | null) =>
     world.get("/product-groups/Air", {
       method: "PATCH",
@@ -82,29 +89,40 @@ test("importing an edited export applies only the edits, exactly once, even afte
   await limit(null);
   assert.equal((await importSuccessfully(world, edited)).changed, 4);
   await limit(1);
-  const after = await itemsOf(world);
+  const after = await exportedCellsByItem(world);
   const quantities = { "quantity @ north": "7", "not for sale @ damaged": "0", "quantity @ empty": "6" };
   assert.deepEqual(after["Air - 42 / a=b"], { ...before["Air - 42 / a=b"], ...quantities });
   assert.deepEqual(after["Air - 43"], { price: "99", "quantity @ default": "0", "quantity @ north": "2" });
   assert.deepEqual([after.Early?.uses, after.Family?.uses], ["Arena=2", "Arena=4; Pen\\; blue=1"]);
   assert.equal((await importSuccessfully(world, edited)).changed, 0);
-  assert.match(await refusal(world, edited.replace(",3,8,0,", ",3,6,0,")), /"north" was changed since/);
-  assert.match(await refusal(world, edited.replace("customer=1", "customer=2")), /PATCH \/product-groups/);
-  assert.match(await refusal(world, edited.replace(",60,,", ",60,5,")), /"Family" has no stock of its own/);
-  assert.match(await refusal(world, file, "?location=north"), /each location has its own column/);
+  assert.match(
+    await importErrorMessage(world, edited.replace(",3,8,0,", ",3,6,0,")),
+    /"north" was changed since/,
+  );
+  assert.match(
+    await importErrorMessage(world, edited.replace("customer=1", "customer=2")),
+    /PATCH \/product-groups/,
+  );
+  assert.match(
+    await importErrorMessage(world, edited.replace(",60,,", ",60,5,")),
+    /"Family" has no stock of its own/,
+  );
+  assert.match(await importErrorMessage(world, file, "?location=north"), /each location has its own column/);
 });
 
 test('the "covers bundles" column sets whether an item\'s limits also apply to bundles that contain it, and an older export does not reset it', async (t) => {
   const world = await worldFor(t);
   const covered = async (): Promise<readonly string[]> =>
-    Object.entries(await itemsOf(world)).flatMap(([name, cells]) => (cells["covers bundles"] ? name : []));
+    Object.entries(await exportedCellsByItem(world)).flatMap(([name, cells]) =>
+      cells["covers bundles"] ? name : [],
+    );
   await importSuccessfully(world, "name,price\nLP,9");
-  const earlier = await exportOf(world);
+  const earlier = await exportItemsText(world);
   const headers = { "content-type": "application/json" };
   await world.get("/item-defaults", { method: "PATCH", headers, body: '{"coversBundles":true}' });
   await importSuccessfully(world, "name,price,covers bundles\nLP,9,yes\nCD,5,no\nMC,4,");
   assert.deepEqual(await covered(), ["LP", "MC"]);
-  const file = await exportOf(world);
+  const file = await exportItemsText(world);
   for (const unedited of [earlier, file])
     assert.equal((await importSuccessfully(world, unedited)).changed, 0);
   await importSuccessfully(world, file.replace(/^(LP,.*),yes,/m, "$1,,"));
@@ -118,17 +136,17 @@ test("imported units go to the location named in their row, or else to the one i
     (await importSuccessfully(world, file, "?dryRun=true")).warnings[0]?.warning ?? "",
     /has no locations/,
   );
-  assert.match(await refusal(world, file, "?location=south"), /no location "south"/);
+  assert.match(await importErrorMessage(world, file, "?location=south"), /no location "south"/);
   await world.post("/locations", { name: "south" });
   assert.match(
-    await refusal(world, file),
+    await importErrorMessage(world, file),
     /Line 2: There is no location "NORTH".* --column location="location"/,
   );
   await importSuccessfully(world, file, "?column=location=location&location=South");
   const count = "name,location,quantity\nA,north,5\nB,north,1\nA,south,4\n";
   assert.equal((await importSuccessfully(world, count)).keptStocks, 2);
   await importSuccessfully(world, count, "?setStock=true");
-  const { A, B } = await itemsOf(world);
+  const { A, B } = await exportedCellsByItem(world);
   const stock = (south: string, north: string): object => ({
     ...{ price: "1", "quantity @ default": "0" },
     ...{ "quantity @ south": south, "quantity @ NORTH": north },
@@ -142,16 +160,16 @@ test("a Shopify inventory file replaces the stock that came from the products fi
     "Handle,Title,Option1 Name,Option1 Value,Variant Inventory Qty,Variant Price\nt,Tee,Size,S,5,9\nt,,,M,1,\n";
   const inventory =
     "Handle,Title,Option1 Name,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Size,S,,,,4,1\n";
-  assert.match(await refusal(world, inventory), /no item "Tee - S".* products first/);
+  assert.match(await importErrorMessage(world, inventory), /no item "Tee - S".* products first/);
   const { format, added, skipped } = await importSuccessfully(world, products);
   assert.deepEqual([format, added, skipped], ["shopify-products", 1, 1]);
   const square = "Token,Item Name,Variation Name,Price,Archived\n1,Bun,,2,Y\n2,Pie,,3,N\n";
   await importSuccessfully(world, square);
-  const { Bun, Pie } = await itemsOf(world);
+  const { Bun, Pie } = await exportedCellsByItem(world);
   assert.deepEqual([Bun?.retired, Pie?.retired], ["yes", undefined]);
   const { warnings } = await importSuccessfully(world, inventory, "?setStock=true");
   assert.match(warnings[0]?.warning ?? "", /replace the units .* at "default"/);
-  assert.deepEqual((await itemsOf(world))["Tee - S"], {
+  assert.deepEqual((await exportedCellsByItem(world))["Tee - S"], {
     ...{ price: "9", "quantity @ default": "0", "quantity @ Dock": "4", "quantity @ Mall": "1" },
     ...{ product: "Tee", options: "Size=S" },
   });
@@ -168,7 +186,10 @@ test("importing Shopify's and Square's stock counts one after another never coun
   await world.post("/transfers", { from: "default", to: "Dock", lines: [{ name: "Tee", quantity: 1 }] });
   await importSuccessfully(world, inventory, count);
   assert.equal(await total(), 10, "after a transfer");
-  assert.match(await refusal(world, products, count), /10 units at other locations.* --location default/);
+  assert.match(
+    await importErrorMessage(world, products, count),
+    /10 units at other locations.* --location default/,
+  );
   await importSuccessfully(world, products, `${count}&location=default`);
   assert.equal(await total(), 20, "as the user said");
   const oneStore = "name,location,quantity\nTee,Dock,6\n";
@@ -180,7 +201,7 @@ test("importing Shopify's and Square's stock counts one after another never coun
   assert.equal(await total(), 10, "from Square");
   await importSuccessfully(world, products, `${count}&location=default`);
   await world.post("/holds", { name: "Tee", quantity: 10 });
-  assert.match(await refusal(world, inventory, count), /10 units are held at "default"/);
+  assert.match(await importErrorMessage(world, inventory, count), /10 units are held at "default"/);
 });
 
 test("a row with an invalid `uses`, `options` or `product terms` cell is refused with its line number", async (t) => {
@@ -199,14 +220,17 @@ test("a row with an invalid `uses`, `options` or `product terms` cell is refused
     ["A,1,P,,,\nB,1,P,,retired=yes,", /Line 3: The product "P" has other terms/],
   ];
   for (const [rows, cause] of cases)
-    assert.match(await refusal(world, `name,price,product,options,product terms,uses\n${rows}\n`), cause);
+    assert.match(
+      await importErrorMessage(world, `name,price,product,options,product terms,uses\n${rows}\n`),
+      cause,
+    );
 });
 
 test("under rules version 6, a simple file is imported, but a file with products, bundles or locations gets 503", async (t) => {
   const world = await worldFor(t, { rules: 6 });
   assert.equal((await importSuccessfully(world, "name,price\nA,1\n")).added, 1);
-  assert.deepEqual(statusAndReason(await send(world, shop)), [503, "unavailable"]);
-  assert.match(await exportOf(world), /\r\nA,,,,1,0,/);
+  assert.deepEqual(statusAndReason(await postImport(world, shopCsv)), [503, "unavailable"]);
+  assert.match(await exportItemsText(world), /\r\nA,,,,1,0,/);
 });
 
 test("an import finds all matching items even if a catalog's reply has room for only one", async (t) => {
@@ -225,7 +249,7 @@ test("if two Shopify products share a title, a file with only the second one upd
   const second = (price: number): string => `mug-2,Mug,,,${price}\ntee-2,Tee,Size,S,${price}\n`;
   await importSuccessfully(world, `${headings}mug,Mug,,,1\ntee,Tee,Size,S,1\n${second(2)}`);
   await importSuccessfully(world, headings + second(3));
-  const items = await itemsOf(world);
+  const items = await exportedCellsByItem(world);
   const prices = ["Mug", "Tee - S", "Mug (mug-2)", "Tee (tee-2) - S"].map((name) => items[name]?.price);
   assert.deepEqual(prices, ["1", "1", "3", "3"]);
   assert.equal(items["Tee (tee-2) - S"]?.product, "Tee (tee-2)");

@@ -12,16 +12,16 @@ import type { Actor } from "../../../market/changes/actor.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
 import { noLeader, type Problem, problem, stillStartingProblem } from "../../http/request/problem.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
-import { explainRefusal } from "../../http/writes/change-result.ts";
+import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { sessionRequestId } from "../../http/writes/idempotency-keys.ts";
 import { submitCommand } from "../../http/writes/submit-command.ts";
 import { importLimits } from "./limits.ts";
 
-const notImported = problem(
+const notImportedProblem = problem(
   "unavailable",
   "The order service did not answer in time. Nothing was imported; try again shortly.",
 );
-const unknownOutcome = problem(
+const importOutcomeUnknownProblem = problem(
   "outcome-unknown",
   "No answer came in time, so the file may have been imported. It is safe to import it again: rows that were already imported change nothing.",
 );
@@ -31,7 +31,7 @@ const unknownOutcome = problem(
  * accepted, because it runs its own checks, and its items may have changed in between.
  */
 function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem {
-  const found = explainRefusal(context, refusal);
+  const found = refusalToProblem(context, refusal);
   if (refusal.reason === "stock-changed") {
     const message = `Nothing was imported. Somebody else has just changed the stock of ${JSON.stringify(refusal.name)}. Import the file again.`;
     return { ...found, message };
@@ -44,7 +44,7 @@ function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem
  * Submits a command with a new request id, and resolves to the market's reply. A replayed reply is treated like a first
  * one.
  */
-export async function submitIdentified(
+export async function submitWithRequestId(
   context: ChangeContext,
   create: (id: RequestId) => Command,
 ): Promise<Reply | undefined> {
@@ -58,7 +58,7 @@ export async function submitIdentified(
     : reply;
 }
 
-function newId(): Hash128 {
+function randomImportId(): Hash128 {
   const [a = 0, b = 0, c = 0, d = 0] = randomFillSync(new Uint32Array(4));
   return [a, b, c, d];
 }
@@ -72,9 +72,9 @@ export async function submitImport(
 ): Promise<Position | Problem> {
   if (context.replicas.admission(context.now(), 1) !== "open") return noLeader.withoutKey;
   if (context.sessionKeeper.session === undefined) return stillStartingProblem;
-  const about = { import: newId(), ...(by && { by }), ...(isDryRun && { isDryRun }) };
+  const about = { import: randomImportId(), ...(by && { by }), ...(isDryRun && { isDryRun }) };
   for (const [part, rows] of parts.entries()) {
-    const reply = await submitIdentified(context, (id) => ({
+    const reply = await submitWithRequestId(context, (id) => ({
       kind: "stage-import",
       id,
       ...about,
@@ -82,17 +82,17 @@ export async function submitImport(
       rows,
     }));
     if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
-    if (reply?.kind !== "import") return notImported;
+    if (reply?.kind !== "import") return notImportedProblem;
   }
-  const reply = await submitIdentified(context, (id) => {
+  const reply = await submitWithRequestId(context, (id) => {
     return { kind: "commit-import", id, ...about, parts: parts.length };
   });
   if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
-  if (isDryRun) return reply?.kind === "import" ? reply.position : notImported;
-  return reply?.kind === "import" ? carryOut(context) : unknownOutcome;
+  if (isDryRun) return reply?.kind === "import" ? reply.position : notImportedProblem;
+  return reply?.kind === "import" ? applyCommittedImport(context) : importOutcomeUnknownProblem;
 }
 
-async function carryOut(context: ChangeContext): Promise<Position | Problem> {
+async function applyCommittedImport(context: ChangeContext): Promise<Position | Problem> {
   for (const deadlineMs = context.now() + importLimits.carryOutMs; context.now() < deadlineMs; ) {
     const replies = await Promise.all(
       Array.from({ length: importLimits.partsInFlight }, () =>
@@ -101,5 +101,5 @@ async function carryOut(context: ChangeContext): Promise<Position | Problem> {
     );
     for (const reply of replies) if (reply?.kind === "import" && reply.parts === 0) return reply.position;
   }
-  return unknownOutcome;
+  return importOutcomeUnknownProblem;
 }

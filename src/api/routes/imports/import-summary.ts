@@ -1,12 +1,12 @@
 /** Builds the reply to an import: how the file was read, what changed, and the warnings and problems. */
 
-import { columnKey } from "../../spreadsheets/columns/named-columns.ts";
+import { columnOptionName } from "../../spreadsheets/columns/named-columns.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import type { ImportPlan } from "./import-plan.ts";
 import { importLimits } from "./limits.ts";
 import { stockWarnings } from "./stock-warnings.ts";
 
-const dryRunInterrupted = {
+const dryRunInterruptedWarning = {
   warning:
     "Items were edited or imported during this dry run, so it could not check the market's limits and sales. Repeat it for those checks.",
 };
@@ -20,11 +20,11 @@ export function importSummary(
   const { added, changed, unchanged, skipped, keptStocks, changes, problemCount, problems } = plan;
   const { encoding, example, sheet } = file;
   const columns = Object.fromEntries([
-    ...Array.from(file.columns, ([column, heading]) => [columnKey(column), heading] as const),
+    ...Array.from(file.columns, ([column, heading]) => [columnOptionName(column), heading] as const),
     ...file.stores.map(({ name, heading }) => [`quantity @ ${name}`, heading] as const),
   ]);
   const general = [
-    ...(isInterrupted ? [dryRunInterrupted] : []),
+    ...(isInterrupted ? [dryRunInterruptedWarning] : []),
     ...stockWarnings(file, plan, setStock).map((warning) => ({ warning })),
     ...file.notes.warnings(),
   ];

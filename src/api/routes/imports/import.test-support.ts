@@ -1,8 +1,8 @@
 /** Test helpers that import files into an in-process market, and read its items back. */
 import assert from "node:assert/strict";
-import { call, type World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { fetchAnswer, type World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
-interface Outcome {
+interface ImportOutcome {
   readonly added: number;
   readonly changed: number;
   readonly skipped: number;
@@ -27,27 +27,27 @@ export interface Item {
 /** Options for a test market that runs with `--import-similar ask`. */
 export const askSimilarOptions = { config: { importSimilar: "ask" } };
 
-export const setStock = "?setStock=true";
+export const setStockQuery = "?setStock=true";
 
-export const send = (world: World, body: string, query = "") =>
-  call(`${world.url}/stocks/import${query}`, { method: "POST", body });
+export const postImport = (world: World, body: string, query = "") =>
+  fetchAnswer(`${world.url}/stocks/import${query}`, { method: "POST", body });
 
-export async function importSuccessfully(world: World, file: string, query = ""): Promise<Outcome> {
-  const { body } = await send(world, file, query);
+export async function importSuccessfully(world: World, file: string, query = ""): Promise<ImportOutcome> {
+  const { body } = await postImport(world, file, query);
   assert.equal(body.error?.message, undefined);
-  return body.data as unknown as Outcome;
+  return body.data as unknown as ImportOutcome;
 }
 
-export const warningsOf = async (world: World, file: string, query = ""): Promise<string> =>
+export const importWarnings = async (world: World, file: string, query = ""): Promise<string> =>
   (await importSuccessfully(world, file, query)).warnings.map(({ warning }) => warning).join("\n");
 
-export const refusal = async (world: World, file: string, query = ""): Promise<string> =>
-  (await send(world, file, query)).body.error?.message ?? "none";
+export const importErrorMessage = async (world: World, file: string, query = ""): Promise<string> =>
+  (await postImport(world, file, query)).body.error?.message ?? "none";
 
-export const exportOf = async (world: World, format = "csv"): Promise<string> =>
+export const exportItemsText = async (world: World, format = "csv"): Promise<string> =>
   (await fetch(`${world.url}/stocks?format=${format}`)).text();
 
 export async function allItems(world: World): Promise<readonly Item[]> {
-  const lines = (await exportOf(world, "jsonl")).trim().split("\n");
+  const lines = (await exportItemsText(world, "jsonl")).trim().split("\n");
   return lines.map((line) => JSON.parse(line) as Item);
 }

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { itemId, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { describeExported, parseExported } from "../../spreadsheets/columns/exported-item.ts";
+import { formatExportedCell, parseExportedCell } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
-import { type Comparison, compareRow, FoundItems } from "./item-comparison.ts";
+import { compareRow, FoundItems, type RowComparison } from "./item-comparison.ts";
 
 const cheese: ItemRow = {
   ...{ id: itemId(7), name: "Käse", sku: "00423", title: "007", priceMinor: 350 },
@@ -15,17 +15,17 @@ const bread: ItemRow = { ...cheese, id: itemId(8), name: "Brot", sku: "B" };
 /** Builds the row that an export has for the item `cheese`, with the given cells edited. */
 function exportedRow(edits: Partial<ItemFileRow> = {}): ItemFileRow {
   const { name, sku = "", title = "", priceMinor, quantity } = cheese;
-  const exported = parseExported(describeExported(cheese, "here"));
+  const exported = parseExportedCell(formatExportedCell(cheese, "here"));
   assert.ok(exported);
   return { line: 2, name, sku, title, priceMinor, quantity, exported, ...edits };
 }
 
-function compare(
+function compareWithMarket(
   row: ItemFileRow,
   now: Partial<ItemRow> = {},
   market = "here",
   setStock = false,
-): Comparison {
+): RowComparison {
   const columns = new Set(["name", "sku", "title"]);
   return compareRow(row, new FoundItems([{ ...cheese, ...now }, bread]), {
     setStock,
@@ -36,15 +36,19 @@ function compare(
   });
 }
 
-const editOf = (compared: Comparison): unknown =>
+const editOrProblem = (compared: RowComparison): unknown =>
   compared.kind === "impossible" ? compared.problem : "edit" in compared ? compared.edit : compared.kind;
 
 test("importing an exported row changes only the cells that the user edited, whatever has happened to the item since", () => {
   const since = { priceMinor: 999, quantity: 4, volume: 8, title: "New title" };
-  assert.deepEqual(editOf(compare(exportedRow(), since)), {});
-  assert.deepEqual(editOf(compare(exportedRow({ priceMinor: 400 }), since)), { priceMinor: 400 });
-  assert.deepEqual(editOf(compare(exportedRow({ quantity: 15 }), since)), { delta: 5 });
-  assert.deepEqual(editOf(compare(exportedRow({ name: "Bergkäse" }))), { texts: { name: "Bergkäse" } });
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow(), since)), {});
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ priceMinor: 400 }), since)), {
+    priceMinor: 400,
+  });
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ quantity: 15 }), since)), { delta: 5 });
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ name: "Bergkäse" }))), {
+    texts: { name: "Bergkäse" },
+  });
 });
 
 test("an item's terms of sale, such as maxPerOrder, can be edited in an export, and are removed by emptying their cells", () => {
@@ -55,14 +59,14 @@ test("an item's terms of sale, such as maxPerOrder, can be edited in an export, 
     unit: "kg",
   } as const;
   const item = { ...cheese, terms };
-  const exported = parseExported(describeExported(item, "here"));
+  const exported = parseExportedCell(formatExportedCell(item, "here"));
   assert.ok(exported);
   const { name, priceMinor, quantity } = item;
   const sent = { retired: "yes", maxPerOrder: "5", availableFrom: "2027-03-01T09:00:00.000Z", unit: "kg" };
   const edited = (changes: object): unknown => {
     const row = { line: 2, name, priceMinor, quantity, exported, terms: { ...sent, ...changes } };
     const columns = new Set(["name", ...Object.keys(sent)]);
-    return editOf(
+    return editOrProblem(
       compareRow(row, new FoundItems([item]), {
         setStock: false,
         market: "here",
@@ -88,53 +92,72 @@ test("a row with availableFrom after availableUntil is refused, unless the item 
     },
   };
   const refusal = /^availableFrom \(2027-03-0\dT.*\) is after availableUntil .* swap or correct them\.$/;
-  assert.match(String(editOf(compare({ line: 2, name: "New", priceMinor: 1, terms }))), refusal);
-  assert.match(String(editOf(compare({ line: 2, name: "Käse", terms }))), refusal);
-  assert.deepEqual(editOf(compare({ line: 2, name: "Käse", terms }, stored)), {});
-  const exported = parseExported(describeExported({ ...cheese, ...stored }, "here"));
+  assert.match(
+    String(editOrProblem(compareWithMarket({ line: 2, name: "New", priceMinor: 1, terms }))),
+    refusal,
+  );
+  assert.match(String(editOrProblem(compareWithMarket({ line: 2, name: "Käse", terms }))), refusal);
+  assert.deepEqual(editOrProblem(compareWithMarket({ line: 2, name: "Käse", terms }, stored)), {});
+  const exported = parseExportedCell(formatExportedCell({ ...cheese, ...stored }, "here"));
   assert.ok(exported);
-  assert.deepEqual(editOf(compare(exportedRow({ exported, terms }), stored)), {});
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ exported, terms }), stored)), {});
   const moved = exportedRow({ exported, terms, name: "Quark", sku: "Q" });
-  assert.equal(compare(moved, {}, "elsewhere").kind, "added");
+  assert.equal(compareWithMarket(moved, {}, "elsewhere").kind, "added");
   const later = { ...terms, availableFrom: "2027-03-03 09:00z" };
-  assert.match(String(editOf(compare(exportedRow({ exported, terms: later }), stored))), refusal);
+  assert.match(
+    String(editOrProblem(compareWithMarket(exportedRow({ exported, terms: later }), stored))),
+    refusal,
+  );
 });
 
 test("an edited export row changes nothing if its edits have already been imported", () => {
   const row = exportedRow({ name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15 });
   const now = { name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15, supplied: 17 };
-  assert.deepEqual(editOf(compare(row, now)), {});
+  assert.deepEqual(editOrProblem(compareWithMarket(row, now)), {});
 });
 
 test("an edited quantity in an export is applied only once, and is refused if somebody else has adjusted the stock since", () => {
   const row = exportedRow({ quantity: 15 });
-  assert.deepEqual(editOf(compare(row, { quantity: 13, supplied: 17 })), {});
-  assert.match(String(editOf(compare(row, { quantity: 30, supplied: 32 }))), /changed since .*Export again/);
+  assert.deepEqual(editOrProblem(compareWithMarket(row, { quantity: 13, supplied: 17 })), {});
+  assert.match(
+    String(editOrProblem(compareWithMarket(row, { quantity: 30, supplied: 32 }))),
+    /changed since .*Export again/,
+  );
 });
 
 test("with `setStock`, a row's quantity includes held units, and an unedited quantity from an export is ignored", () => {
   const counted = (quantity: number): unknown =>
-    editOf(compare({ line: 2, name: "Käse", quantity }, { quantity: 9, held: 3 }, "here", true));
+    editOrProblem(
+      compareWithMarket({ line: 2, name: "Käse", quantity }, { quantity: 9, held: 3 }, "here", true),
+    );
   assert.deepEqual(counted(10), { delta: -2 });
   assert.deepEqual(counted(12), {});
   assert.match(String(counted(2)), /3 units are held/);
-  assert.deepEqual(editOf(compare(exportedRow(), { quantity: 4, volume: 8 }, "here", true)), {});
+  assert.deepEqual(
+    editOrProblem(compareWithMarket(exportedRow(), { quantity: 4, volume: 8 }, "here", true)),
+    {},
+  );
 });
 
 test("leading zeros that a spreadsheet dropped from a sku or title do not count as an edit", () => {
-  assert.deepEqual(editOf(compare(exportedRow({ sku: "423", title: "7" }))), {});
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ sku: "423", title: "7" }))), {});
 });
 
 test("a row whose price is exactly 100 times or 1/100 of the old price is refused as a likely confusion of cents", () => {
-  assert.match(String(editOf(compare(exportedRow({ priceMinor: 35_000 })))), /exactly 100 times .* cents/);
   assert.match(
-    String(editOf(compare(exportedRow({ priceMinor: 4 }), { priceMinor: 400 }))),
+    String(editOrProblem(compareWithMarket(exportedRow({ priceMinor: 35_000 })))),
+    /exactly 100 times .* cents/,
+  );
+  assert.match(
+    String(editOrProblem(compareWithMarket(exportedRow({ priceMinor: 4 }), { priceMinor: 400 }))),
     /exactly 1\/100 of/,
   );
-  assert.deepEqual(editOf(compare(exportedRow({ priceMinor: 35_001 }))), { priceMinor: 35_001 });
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ priceMinor: 35_001 }))), {
+    priceMinor: 35_001,
+  });
 });
 
-const changedBySpreadsheets: readonly (readonly [
+const spreadsheetConversions: readonly (readonly [
   field: "name" | "sku" | "title",
   was: string,
   is: string,
@@ -149,11 +172,11 @@ const changedBySpreadsheets: readonly (readonly [
 test("an import ignores cells that a spreadsheet converted to numbers or booleans, and refuses those converted to dates", () => {
   const edit = (field: string, was: string, is: string): unknown => {
     const item = { ...cheese, [field]: was };
-    const exported = parseExported(describeExported(item, "here"));
+    const exported = parseExportedCell(formatExportedCell(item, "here"));
     assert.ok(exported);
-    return editOf(compare(exportedRow({ exported, [field]: is }), item));
+    return editOrProblem(compareWithMarket(exportedRow({ exported, [field]: is }), item));
   };
-  for (const [field, was, is] of changedBySpreadsheets) assert.deepEqual(edit(field, was, is), {}, is);
+  for (const [field, was, is] of spreadsheetConversions) assert.deepEqual(edit(field, was, is), {}, is);
   for (const date of ["12. Okt", "12-Oct", "Oct 12", "12. Mrz", "12.10.2026"])
     assert.match(String(edit("sku", "10-12", date)), /took it for a date/);
   assert.match(String(edit("title", "1/2", "02. Jan")), /took it for a date/);
@@ -163,34 +186,43 @@ test("an import ignores cells that a spreadsheet converted to numbers or boolean
 
 test("a file that is not a Bazaar export can give an item a sku, but cannot replace an existing one", () => {
   assert.match(
-    String(editOf(compare({ line: 2, name: "Brot", sku: "SUP-77" }))),
+    String(editOrProblem(compareWithMarket({ line: 2, name: "Brot", sku: "SUP-77" }))),
     /has the sku "B", not "SUP-77"/,
   );
   const { sku: _, ...without } = bread;
   const found = new FoundItems([without]);
   const options = { setStock: false, market: "here", maxStock: 100, decimals: 2, columns: new Set<string>() };
-  assert.deepEqual(editOf(compareRow({ line: 2, name: "Brot", sku: "SUP-77" }, found, options)), {
+  assert.deepEqual(editOrProblem(compareRow({ line: 2, name: "Brot", sku: "SUP-77" }, found, options)), {
     texts: { sku: "SUP-77" },
   });
 });
 
 test("an edited row is refused if it takes another item's name or sku, or removes the item's title", () => {
-  assert.match(String(editOf(compare(exportedRow({ name: "Brot" })))), /another item "Brot"/);
-  assert.match(String(editOf(compare(exportedRow({ sku: "B" })))), /belongs to "Brot"/);
-  assert.match(String(editOf(compare(exportedRow({ title: undefined } as never)))), /cannot be removed/);
+  assert.match(
+    String(editOrProblem(compareWithMarket(exportedRow({ name: "Brot" })))),
+    /another item "Brot"/,
+  );
+  assert.match(String(editOrProblem(compareWithMarket(exportedRow({ sku: "B" })))), /belongs to "Brot"/);
+  assert.match(
+    String(editOrProblem(compareWithMarket(exportedRow({ title: undefined } as never)))),
+    /cannot be removed/,
+  );
 });
 
 test("an edited quantity is refused if it would make the stock negative or exceed the market's maximum", () => {
-  assert.match(String(editOf(compare(exportedRow({ quantity: 101 })))), /100 at most/);
+  assert.match(String(editOrProblem(compareWithMarket(exportedRow({ quantity: 101 })))), /100 at most/);
   assert.match(
-    String(editOf(compare(exportedRow({ quantity: 1 }), { quantity: 3, volume: 9 }))),
+    String(editOrProblem(compareWithMarket(exportedRow({ quantity: 1 }), { quantity: 3, volume: 9 }))),
     /only 3 units/,
   );
 });
 
 test("a row exported from another market is treated as an ordinary row", () => {
-  assert.deepEqual(editOf(compare(exportedRow({ quantity: 15, priceMinor: 1 }), {}, "elsewhere")), {
-    priceMinor: 1,
-  });
-  assert.equal(compare(exportedRow({ name: "Quark", sku: "Q" }), {}, "elsewhere").kind, "added");
+  assert.deepEqual(
+    editOrProblem(compareWithMarket(exportedRow({ quantity: 15, priceMinor: 1 }), {}, "elsewhere")),
+    {
+      priceMinor: 1,
+    },
+  );
+  assert.equal(compareWithMarket(exportedRow({ name: "Quark", sku: "Q" }), {}, "elsewhere").kind, "added");
 });

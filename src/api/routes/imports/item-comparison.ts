@@ -17,21 +17,21 @@ import {
 } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import {
-  exponentCodes,
+  isCorruptedCode,
   isDateConvertedFrom,
-  isSpoiledCode,
   mayBeConvertedFrom,
+  scientificNotationCodes,
 } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
 import { comparableText, type TextField } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
-import { withCode } from "../../spreadsheets/item-names.ts";
+import { appendCodeToName } from "../../spreadsheets/item-names.ts";
 import { isSameName } from "./item-likeness.ts";
-import { changedTerms, datesProblem } from "./item-terms.ts";
+import { changedTerms, saleDatesProblem } from "./item-terms.ts";
 import { changedLinks, type LinksChange } from "./link-comparison.ts";
 import { quoted } from "./quoted.ts";
-import { compareStocks, newStockProblem, quantitiesOf, type StockOptions } from "./stock-comparison.ts";
+import { compareStocks, newStockProblem, rowQuantities, type StockOptions } from "./stock-comparison.ts";
 
 export interface ComparisonOptions extends StockOptions {
   /** The id that marks this market's own exported files. */
@@ -46,14 +46,17 @@ export interface ComparisonOptions extends StockOptions {
   readonly shopFile?: "catalog" | "inventory";
 }
 
-type Edit = Omit<Extract<ImportRow, { kind: "edit-item" }>, "kind" | "item" | "supplied" | keyof LinksChange>;
+type ItemEdit = Omit<
+  Extract<ImportRow, { kind: "edit-item" }>,
+  "kind" | "item" | "supplied" | keyof LinksChange
+>;
 
-export type Comparison =
+export type RowComparison =
   | { readonly kind: "added"; readonly item: ItemDefinition; readonly links: LinksChange }
   | {
       readonly kind: "changed" | "unchanged";
       readonly item: ItemRow;
-      readonly edit: Edit;
+      readonly edit: ItemEdit;
       readonly links: LinksChange;
       /** Whether the file's quantity differs from the stock but was ignored, because it may be outdated. */
       readonly keptStock: boolean;
@@ -67,48 +70,48 @@ export type Comparison =
   | { readonly kind: "impossible"; readonly problem: string };
 
 /** The result of comparing a row that describes an item. */
-export type ItemDifference = Extract<Comparison, { readonly links: LinksChange }>;
+export type ItemDifference = Extract<RowComparison, { readonly links: LinksChange }>;
 
-const refuseRow = (problem: string): Comparison => ({ kind: "impossible", problem });
+const refuseRow = (problem: string): RowComparison => ({ kind: "impossible", problem });
 
 /** The items that the rows may refer to, indexed by each of their identifiers. */
 export class FoundItems {
-  readonly #ids = new Map<number, ItemRow>();
-  readonly #names = new Map<string, ItemRow>();
-  readonly #skus = new Map<string, ItemRow>();
+  readonly #itemsById = new Map<number, ItemRow>();
+  readonly #itemsByName = new Map<string, ItemRow>();
+  readonly #itemsBySku = new Map<string, ItemRow>();
 
   constructor(items: readonly ItemRow[]) {
     for (const item of items) {
-      this.#ids.set(item.id, item);
-      this.#names.set(foldName(item.name), item);
-      if (item.sku !== undefined) this.#skus.set(item.sku, item);
+      this.#itemsById.set(item.id, item);
+      this.#itemsByName.set(foldName(item.name), item);
+      if (item.sku !== undefined) this.#itemsBySku.set(item.sku, item);
     }
   }
 
   withId(id: number): ItemRow | undefined {
-    return this.#ids.get(id);
+    return this.#itemsById.get(id);
   }
 
   /** Finds an item by name, with the same matching rules as the market. */
-  named(name: string): ItemRow | undefined {
-    return this.#names.get(foldName(name)) ?? this.#names.get(foldName(comparableText(name)));
+  withName(name: string): ItemRow | undefined {
+    return this.#itemsByName.get(foldName(name)) ?? this.#itemsByName.get(foldName(comparableText(name)));
   }
 
   withSku(sku: string): ItemRow | undefined {
-    return this.#skus.get(sku);
+    return this.#itemsBySku.get(sku);
   }
 }
 
-export function compareRow(row: ItemFileRow, found: FoundItems, options: ComparisonOptions): Comparison {
+export function compareRow(row: ItemFileRow, found: FoundItems, options: ComparisonOptions): RowComparison {
   const { name, sku } = row;
   const { exported, ...foreign } = row;
-  const bySku = sku === undefined || isSpoiledCode(sku) ? undefined : found.withSku(sku);
+  const bySku = sku === undefined || isCorruptedCode(sku) ? undefined : found.withSku(sku);
   // If an earlier import appended the sku to the item's name to make it unique, the item keeps that name.
   const isCoded =
-    !exported && bySku?.name.endsWith(")") && isSameName(bySku.name, withCode(name ?? "", sku ?? ""));
-  const byName = name === undefined ? undefined : isCoded ? bySku : found.named(name);
+    !exported && bySku?.name.endsWith(")") && isSameName(bySku.name, appendCodeToName(name ?? "", sku ?? ""));
+  const byName = name === undefined ? undefined : isCoded ? bySku : found.withName(name);
   const before = exported?.isFrom(options.market) === true ? found.withId(exported.id) : undefined;
-  const wrong = datesProblem(row, (before ?? bySku ?? byName)?.terms);
+  const wrong = saleDatesProblem(row, (before ?? bySku ?? byName)?.terms);
   if (wrong !== undefined) return refuseRow(wrong);
   if (exported !== undefined && before !== undefined) {
     const isExported =
@@ -129,7 +132,7 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
   const item = bySku ?? byName;
   const byId = item || row.formerSku === undefined ? undefined : found.withSku(row.formerSku);
   if (byId !== undefined) return refuseRow(formerSkuQuestion(byId));
-  if (item === undefined) return newItem(foreign, options);
+  if (item === undefined) return planNewItem(foreign, options);
   const compared = compareItem(foreign, item, options);
   if (
     name === undefined ||
@@ -148,19 +151,19 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
 }
 
 /** Compares a row with the item that it was matched to. A row without a match adds an item. */
-export function compareMatched(
+export function compareMatchedRow(
   row: ItemFileRow,
   item: ItemRow | undefined,
   options: ComparisonOptions,
-): Comparison {
-  const wrong = datesProblem(row, item?.terms);
+): RowComparison {
+  const wrong = saleDatesProblem(row, item?.terms);
   if (wrong !== undefined) return refuseRow(wrong);
-  return item === undefined ? newItem(row, options) : compareItem(row, item, options);
+  return item === undefined ? planNewItem(row, options) : compareItem(row, item, options);
 }
 
 /** Warns if the sku may be a known sku that a spreadsheet read as scientific notation. */
 export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): string | undefined {
-  const [item] = exponentCodes(sku).flatMap((code) => found.withSku(code) ?? []);
+  const [item] = scientificNotationCodes(sku).flatMap((code) => found.withSku(code) ?? []);
   return (
     item &&
     `A spreadsheet may have turned the sku ${quoted(item.sku ?? "")} into the number ${quoted(sku)}. The item ${quoted(item.name)} keeps its sku. If so, format the column as text, and enter the codes again.`
@@ -173,7 +176,7 @@ export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): s
  */
 export function unreadOptionsNote(
   { sku }: ItemFileRow,
-  { item, edit }: { readonly item: ItemRow; readonly edit: Edit },
+  { item, edit }: { readonly item: ItemRow; readonly edit: ItemEdit },
   unread: readonly string[],
 ): string | undefined {
   if (
@@ -191,10 +194,10 @@ export const formerSkuQuestion = ({ name }: ItemRow): string =>
 const skuTakenProblem = ({ sku = "", name }: ItemRow): string =>
   `The sku ${quoted(sku)} belongs to ${quoted(name)}, but the row is about another item. Correct one of them.`;
 
-function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
+function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowComparison {
   const { columns, shopFile } = options;
   const { name, sku, title, topic, priceMinor, quantity = 0, stocks } = row;
-  if (sku !== undefined && isSpoiledCode(sku)) return refuseRow(corruptedSkuProblem(sku));
+  if (sku !== undefined && isCorruptedCode(sku)) return refuseRow(corruptedSkuProblem(sku));
   if (shopFile === "inventory")
     return refuseRow(
       `There is no item ${name === undefined ? `with the sku ${quoted(sku ?? "")}` : quoted(name)}, and this file has only stocks. Import the shop's products first, or delete the row.`,
@@ -212,10 +215,10 @@ function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
       `There is no item ${quoted(name)}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`,
     );
   const wrong =
-    fieldProblem("name", name) ??
-    (title && fieldProblem("title", title)) ??
-    (topic && fieldProblem("topic", topic)) ??
-    (sku && fieldProblem("sku", sku)) ??
+    textFieldProblem("name", name) ??
+    (title && textFieldProblem("title", title)) ??
+    (topic && textFieldProblem("topic", topic)) ??
+    (sku && textFieldProblem("sku", sku)) ??
     priceProblem(row) ??
     newStockProblem(row, options);
   if (wrong) return refuseRow(wrong);
@@ -238,7 +241,7 @@ function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
     quantity,
     ...(Object.keys(terms).length > 0 && { terms }),
     ...(stocks !== undefined && { stocks }),
-    ...(links.uses?.length && quantitiesOf(row).length === 0 && ({ hasNoStock: true } as const)),
+    ...(links.uses?.length && rowQuantities(row).length === 0 && ({ hasNoStock: true } as const)),
   };
   return { kind: "added", item, links };
 }
@@ -257,7 +260,7 @@ const priceUnitProblem = ({ name }: ItemRow, isHigher: boolean, factor: number):
   `The price of ${quoted(name)} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, say ${columnFlag(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself with PATCH, and leave it out here.`;
 
 /** Returns an error message if the field's new text is invalid. */
-function fieldProblem(field: TextField, text: string): string | undefined {
+function textFieldProblem(field: TextField, text: string): string | undefined {
   const value = field === "sku" ? text : comparableText(text);
   const wrong =
     field === "sku"
@@ -277,8 +280,8 @@ const priceProblem = ({ priceMinor = 0 }: ItemFileRow): string | undefined =>
 
 type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
 
-function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions): Comparison {
-  const edit: Mutable<Edit> = {};
+function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions): RowComparison {
+  const edit: Mutable<ItemEdit> = {};
   const texts: Partial<Record<TextField, string>> = {};
   for (const field of ["name", "title", "topic", "sku"] as const) {
     const text = row[field];
@@ -291,12 +294,12 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
       continue;
     }
     if (!isEdited(field, text, current, row)) continue;
-    if (field === "sku" && isSpoiledCode(text)) return refuseRow(corruptedSkuProblem(text));
+    if (field === "sku" && isCorruptedCode(text)) return refuseRow(corruptedSkuProblem(text));
     if (current !== undefined && isDateConvertedFrom(text, current))
       return refuseRow(corruptedTextProblem(field, text, "date"));
     if (field === "sku" && current !== undefined && current !== row.formerSku && row.exported === undefined)
       return refuseRow(skuMismatchProblem(item, text));
-    const wrong = fieldProblem(field, text);
+    const wrong = textFieldProblem(field, text);
     if (wrong !== undefined) return refuseRow(wrong);
     texts[field] = field === "sku" ? text : comparableText(text);
   }

@@ -9,15 +9,17 @@ import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
  * How a row's options compare with an item's. `other`: they contradict each other. `fewer`: the row has only some of
  * the item's options. `unclear`: they differ without contradicting each other.
  */
-type Relation = "same" | "other" | "fewer" | "unclear";
+type OptionsMatch = "same" | "other" | "fewer" | "unclear";
 
 /** The items whose options do not contradict a row's options, grouped by how closely they match. */
-export type Relatives = Readonly<Partial<Record<Exclude<Relation, "other">, readonly ItemRow[]>>>;
+export type ItemsByOptionsMatch = Readonly<
+  Partial<Record<Exclude<OptionsMatch, "other">, readonly ItemRow[]>>
+>;
 
 const optionValue = (options: readonly Pair[], name: string): string | undefined =>
   options.find((option) => option.name === name)?.value;
 
-function compareOptions(row: readonly Pair[], item: readonly Pair[]): Relation {
+function compareOptions(row: readonly Pair[], item: readonly Pair[]): OptionsMatch {
   const named = row.map(({ name }) => optionValue(item, name));
   if (row.some(({ value }, i) => (named[i] ?? value) !== value)) return "other";
   if (row.length < item.length && !named.includes(undefined)) return "fewer";
@@ -30,25 +32,28 @@ export class ItemFamily {
   readonly items: ReadonlySet<ItemRow>;
   readonly #optionsOf: (item: ItemRow) => readonly Pair[];
   /** The items by the name of an option, and then by its value. */
-  readonly #indexes = new Map<string, ReadonlyMap<string | undefined, readonly ItemRow[]>>();
+  readonly #itemsByOptionValue = new Map<string, ReadonlyMap<string | undefined, readonly ItemRow[]>>();
 
   constructor(items: readonly ItemRow[], optionsOf: (item: ItemRow) => readonly Pair[]) {
     this.items = new Set(items);
     this.#optionsOf = optionsOf;
   }
 
-  relatives(options: readonly Pair[]): Relatives {
+  findCompatibleItems(options: readonly Pair[]): ItemsByOptionsMatch {
     const count = ([equal, lacking]: CompatibleItems): number => equal.length + lacking.length;
-    const [fewest] = options.map((option) => this.#agreeing(option)).sort((a, b) => count(a) - count(b));
+    const [fewest] = options
+      .map((option) => this.#itemsCompatibleWith(option))
+      .sort((a, b) => count(a) - count(b));
     return Object.groupBy(fewest?.flat() ?? this.items, (item) =>
       compareOptions(options, this.#optionsOf(item)),
     );
   }
 
-  #agreeing({ name, value }: Pair): CompatibleItems {
+  #itemsCompatibleWith({ name, value }: Pair): CompatibleItems {
     const index =
-      this.#indexes.get(name) ?? Map.groupBy(this.items, (item) => optionValue(this.#optionsOf(item), name));
-    this.#indexes.set(name, index);
+      this.#itemsByOptionValue.get(name) ??
+      Map.groupBy(this.items, (item) => optionValue(this.#optionsOf(item), name));
+    this.#itemsByOptionValue.set(name, index);
     return [index.get(value) ?? [], index.get(undefined) ?? []];
   }
 }

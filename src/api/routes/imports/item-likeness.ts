@@ -3,7 +3,7 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 
-export const productOf = (item: ItemRow | undefined): string | undefined => item?.links?.product?.name;
+export const productNameOf = (item: ItemRow | undefined): string | undefined => item?.links?.product?.name;
 
 export const isSameName = (a: string | undefined, b: string | undefined): boolean =>
   a !== undefined && b !== undefined && nameKey(a) === nameKey(b);

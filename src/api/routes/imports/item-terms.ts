@@ -11,14 +11,18 @@ import { readValue } from "../../http/schemas/reader.ts";
 import { noPattern, yesPattern } from "../../spreadsheets/cells/yes-no.ts";
 import { comparableText } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
-import { type TermColumn, termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
-import { periodProblem } from "../items/item-body.ts";
+import {
+  formatSaleTermCell,
+  type SaleTermColumn,
+  saleTermColumns,
+} from "../../spreadsheets/columns/term-columns.ts";
+import { salePeriodProblem } from "../items/item-body.ts";
 
 /**
  * Parses one cell with a term of sale, such as maxPerOrder. Returns its value (`null` for "no"), or an error message.
  */
-function readTerm(
-  column: TermColumn,
+function parseTermCell(
+  column: SaleTermColumn,
   cell: string,
 ): { readonly value: number | string | true | null } | string {
   switch (column) {
@@ -59,10 +63,10 @@ export function changedTerms(
   current: ItemTerms | undefined,
   columns: ReadonlySet<string>,
 ): TermsChange | string {
-  const changes: Partial<Record<TermColumn, number | string | true | null>> = {};
-  for (const column of termColumns) {
+  const changes: Partial<Record<SaleTermColumn, number | string | true | null>> = {};
+  for (const column of saleTermColumns) {
     const cell = terms[column];
-    const before = termCell(column, current);
+    const before = formatSaleTermCell(column, current);
     if (cell === undefined) {
       // An empty cell removes a setting only if the row comes from an export in which that cell was filled.
       const isRemoved = columns.has(column) && exported?.had(column, undefined) === false;
@@ -70,7 +74,7 @@ export function changedTerms(
       continue;
     }
     if (exported?.had(column, cell)) continue;
-    const read = readTerm(column, cell);
+    const read = parseTermCell(column, cell);
     if (typeof read === "string") return read;
     if (read.value !== (current?.[column] ?? null)) changes[column] = read.value;
   }
@@ -81,14 +85,14 @@ export function changedTerms(
  * Returns an error message if the row's availableFrom is after its availableUntil. Existing items may have such dates,
  * so they are accepted if the item has them now, or had them when it was exported from any market.
  */
-export function datesProblem(
+export function saleDatesProblem(
   { exported, terms = {} }: ItemFileRow,
   current: ItemTerms | undefined,
 ): string | undefined {
   const columns = ["availableFrom", "availableUntil"] as const;
   const times = columns.map((column) => parseIsoTime(terms[column] ?? ""));
   const [availableFrom = null, availableUntil = null] = times;
-  const wrong = periodProblem({ availableFrom, availableUntil });
+  const wrong = salePeriodProblem({ availableFrom, availableUntil });
   if (wrong === undefined || columns.every((column) => exported?.had(column, terms[column])))
     return undefined;
   return columns.every((column, i) => times[i] === current?.[column]) ? undefined : `${wrong}.`;

@@ -12,9 +12,9 @@ import { mayBeConvertedFrom } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { comparableText, nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import { findColumnByName } from "../../spreadsheets/columns/heading-meaning.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
-import { type LinkColumn, linkCell, pairsCell } from "../../spreadsheets/columns/link-columns.ts";
-import { type TermColumn, termColumns } from "../../spreadsheets/columns/term-columns.ts";
-import { changedTerms, datesProblem } from "./item-terms.ts";
+import { formatLinkCell, formatPairsCell, type LinkColumn } from "../../spreadsheets/columns/link-columns.ts";
+import { type SaleTermColumn, saleTermColumns } from "../../spreadsheets/columns/term-columns.ts";
+import { changedTerms, saleDatesProblem } from "./item-terms.ts";
 import { quoted } from "./quoted.ts";
 
 export interface NamedUse {
@@ -45,12 +45,12 @@ export function changedLinks(
     // An empty cell removes the item's product or uses only if the row comes from an export.
     if (cell === undefined && (exported === undefined || !columns.has(column))) return false;
     if (exported?.had(column, cell)) return false;
-    const before = linkCell(column, current);
+    const before = formatLinkCell(column, current);
     if (cell === undefined || before === undefined) return cell !== before;
     const form = column === "options" ? comparableText : nameKey;
     return form(cell) !== form(before) && !mayBeConvertedFrom(cell, before);
   };
-  const uses = isEdited("uses", pairsCell(row.uses)) ? readUses(row.uses ?? []) : undefined;
+  const uses = isEdited("uses", formatPairsCell(row.uses)) ? readUses(row.uses ?? []) : undefined;
   if (typeof uses === "string") return uses;
   const product = changedProduct(row, current, isEdited);
   if (typeof product === "string") return product;
@@ -65,8 +65,8 @@ function changedProduct(
   const joins = isEdited("product", row.product);
   if (joins && row.product === undefined) return null;
   const name = joins ? comparableText(row.product ?? "") : current?.product?.name;
-  const hasOptions = isEdited("options", pairsCell(row.options));
-  const hasTerms = isEdited("productTerms", pairsCell(row.productTerms));
+  const hasOptions = isEdited("options", formatPairsCell(row.options));
+  const hasTerms = isEdited("productTerms", formatPairsCell(row.productTerms));
   if (name === undefined)
     return hasOptions || hasTerms
       ? "The row has options or product terms, but no product. Fill in its product column."
@@ -101,15 +101,15 @@ function readOptions(pairs: readonly Pair[]): readonly Pair[] | string {
 }
 
 function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | string {
-  const terms: Partial<Record<TermColumn, string>> = {};
+  const terms: Partial<Record<SaleTermColumn, string>> = {};
   for (const { name, value } of pairs) {
-    const column = termColumns.find((one) => one === findColumnByName(name));
+    const column = saleTermColumns.find((one) => one === findColumnByName(name));
     if (column === undefined || column === "unit" || (column.startsWith("max") && !/^\d+$/.test(value)))
       return `${quoted(`${name}=${value}`)} is not a product term. Write terms as in "max per customer=1; retired=no".`;
     terms[column] = value;
   }
   const row = { line: 0, terms };
-  const change = datesProblem(row, undefined) ?? changedTerms(row, undefined, new Set());
+  const change = saleDatesProblem(row, undefined) ?? changedTerms(row, undefined, new Set());
   // A new product has no terms of sale to remove, so the change holds only values and can serve as its terms.
   return typeof change === "string" || Object.keys(change).length > 0
     ? (change as ItemTerms | string)

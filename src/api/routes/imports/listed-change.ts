@@ -1,6 +1,6 @@
 /** Describes a row's change for the list that an import shows to the user. */
 
-import { linkCell, pairsCell } from "../../spreadsheets/columns/link-columns.ts";
+import { formatLinkCell, formatPairsCell } from "../../spreadsheets/columns/link-columns.ts";
 import type { ItemDifference } from "./item-comparison.ts";
 
 export interface ListedChange {
@@ -18,11 +18,13 @@ export function listedChange(line: number, change: ItemDifference): ListedChange
   const { product, uses } = change.links;
   const links = {
     ...(product !== undefined && { product: product?.name ?? null }),
-    ...(product?.options && { options: pairsCell(product.options) ?? null }),
+    ...(product?.options && { options: formatPairsCell(product.options) ?? null }),
     ...(product?.terms && {
-      productTerms: linkCell("productTerms", { product: { options: [], ...product } }),
+      productTerms: formatLinkCell("productTerms", { product: { options: [], ...product } }),
     }),
-    ...(uses && { uses: pairsCell(uses.map(({ name, units }) => ({ name, value: String(units) }))) ?? null }),
+    ...(uses && {
+      uses: formatPairsCell(uses.map(({ name, units }) => ({ name, value: String(units) }))) ?? null,
+    }),
   };
   const { name } = change.item;
   if (change.kind === "added") {

@@ -2,20 +2,30 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { allItems, importSuccessfully, refusal, setStock, warningsOf } from "./import.test-support.ts";
+import {
+  allItems,
+  importErrorMessage,
+  importSuccessfully,
+  importWarnings,
+  setStockQuery,
+} from "./import.test-support.ts";
 
-const file =
+const csvWithHeadings =
   (headings: string) =>
   (...rows: readonly string[]): string =>
     [headings, ...rows].join("\n");
-const sizes = file("name,size,price,quantity");
-const colours = file("name,sku,color,price,quantity");
-const both = file("name,size,color,price,quantity");
-const woo = file("ID,Type,SKU,Name,Regular price,Stock,Parent,Attribute 1 name,Attribute 1 value(s)");
-const square = file("Token,Item Name,Variation Name,Price,Quantity");
-const wix = file("handleId,fieldType,name,sku,price,inventory,productOptionName1,productOptionDescription1");
-const polos = sizes("Polo,S,9,1", "Polo,M,9,2");
-const bowls = ["Bowl,B1,,30,5", "Bowl,B2,red,32,3"] as const;
+const sizeFile = csvWithHeadings("name,size,price,quantity");
+const colourFile = csvWithHeadings("name,sku,color,price,quantity");
+const sizeAndColourFile = csvWithHeadings("name,size,color,price,quantity");
+const wooCommerceFile = csvWithHeadings(
+  "ID,Type,SKU,Name,Regular price,Stock,Parent,Attribute 1 name,Attribute 1 value(s)",
+);
+const squareFile = csvWithHeadings("Token,Item Name,Variation Name,Price,Quantity");
+const wixFile = csvWithHeadings(
+  "handleId,fieldType,name,sku,price,inventory,productOptionName1,productOptionDescription1",
+);
+const poloFile = sizeFile("Polo,S,9,1", "Polo,M,9,2");
+const bowlRows = ["Bowl,B1,,30,5", "Bowl,B2,red,32,3"] as const;
 
 /**
  * In each case, the files are imported in turn. `outcome` is each item's final name, price and stock, or a pattern for
@@ -23,57 +33,63 @@ const bowls = ["Bowl,B1,,30,5", "Bowl,B2,red,32,3"] as const;
  */
 const cases: Readonly<Record<string, readonly [files: readonly string[], outcome: string | RegExp]>> = {
   "one size of several": [
-    [polos, sizes("Polo,M,9,7"), "name,Größe,quantity\npolo,s,4"],
+    [poloFile, sizeFile("Polo,M,9,7"), "name,Größe,quantity\npolo,s,4"],
     "Polo - S 9 4; Polo - M 9 7",
   ],
   "a later size": [
-    [sizes("Vest,S,9,1"), sizes("Vest,XL,12,2"), sizes("Vest,S,8,1")],
+    [sizeFile("Vest,S,9,1"), sizeFile("Vest,XL,12,2"), sizeFile("Vest,S,8,1")],
     "Vest 8 1; Vest - XL 12 2",
   ],
   "a later size beside the first": [
-    [sizes("Vest,S,9,1"), sizes("Vest,XL,12,2", "Vest,S,9,3")],
+    [sizeFile("Vest,S,9,1"), sizeFile("Vest,XL,12,2", "Vest,S,9,3")],
     "Vest 9 3; Vest - XL 12 2",
   ],
   "an item beside a variant of its name": [
-    [colours(...bowls), colours(bowls[0]), colours(bowls[1])],
+    [colourFile(...bowlRows), colourFile(bowlRows[0]), colourFile(bowlRows[1])],
     "Bowl 30 5; Bowl - red 32 3",
   ],
   "an item after a variant of its name": [
-    [colours(bowls[1]), colours(bowls[0]), colours(...bowls)],
+    [colourFile(bowlRows[1]), colourFile(bowlRows[0]), colourFile(...bowlRows)],
     "Bowl 32 3; Bowl (B1) 30 5",
   ],
   "a count that leaves a variant empty": [
-    [colours(...bowls), "name,color,quantity\nBowl,,4\nBowl,red,"],
+    [colourFile(...bowlRows), "name,color,quantity\nBowl,,4\nBowl,red,"],
     "Bowl 30 4; Bowl - red 32 3",
   ],
-  "a row with the total of its variants": [[`${polos}\nPolo,,9,3`], "Polo - S 9 1; Polo - M 9 2"],
-  "a product's row without its variants": [[polos, sizes("Polo,,9,3")], /does not say which/],
+  "a row with the total of its variants": [[`${poloFile}\nPolo,,9,3`], "Polo - S 9 1; Polo - M 9 2"],
+  "a product's row without its variants": [[poloFile, sizeFile("Polo,,9,3")], /does not say which/],
   "a no-break space": [
-    [sizes("Polo\u00a0top,S,9,1", "Polo top,M,9,2", "POLO  top,L,9,3")],
+    [sizeFile("Polo\u00a0top,S,9,1", "Polo top,M,9,2", "POLO  top,L,9,3")],
     "Polo top - S 9 1; Polo top - M 9 2; Polo top - L 9 3",
   ],
   "a no-break space in Square's file": [
-    [square("A,Mint\u00a0tea,S,2,1", "B,Mint tea,L,3,1")],
+    [squareFile("A,Mint\u00a0tea,S,2,1", "B,Mint tea,L,3,1")],
     "Mint tea - S 2 1; Mint tea - L 3 1",
   ],
   "a variant with a name of its own": [
-    ["name,product,options,price\nRed 42,Air,color=red; size=42,9", both("Air,42,red,8,3")],
+    ["name,product,options,price\nRed 42,Air,color=red; size=42,9", sizeAndColourFile("Air,42,red,8,3")],
     "Red 42 8 3",
   ],
   "a count with fewer options": [
-    [both("Tee,S,red,9,1", "Tee,M,red,9,1"), "name,size,quantity\nTee,M,5"],
+    [sizeAndColourFile("Tee,S,red,9,1", "Tee,M,red,9,1"), "name,size,quantity\nTee,M,5"],
     "Tee - S / red 9 1; Tee - M / red 9 5",
   ],
-  "an added column of options": [[polos, both("Polo,S,red,9,1", "Polo,M,red,9,2")], /may count twice/],
+  "an added column of options": [
+    [poloFile, sizeAndColourFile("Polo,S,red,9,1", "Polo,M,red,9,2")],
+    /may count twice/,
+  ],
   "one of several skus of a name": [
-    [colours("Mug,A,,1,1", "Mug,B,,2,2"), colours("Mug,C,,3,3"), "name,sku,quantity\nMug,B,7"],
+    [colourFile("Mug,A,,1,1", "Mug,B,,2,2"), colourFile("Mug,C,,3,3"), "name,sku,quantity\nMug,B,7"],
     "Mug (A) 1 1; Mug (B) 2 7; Mug 3 3",
   ],
-  "a corrected title": [[woo("11,simple,,Kettel,9,5"), woo("11,simple,,Kettle,9,4")], "Kettel 9 4"],
+  "a corrected title": [
+    [wooCommerceFile("11,simple,,Kettel,9,5"), wooCommerceFile("11,simple,,Kettle,9,4")],
+    "Kettel 9 4",
+  ],
   "ids that a spreadsheet gave decimals": [
     [
-      woo("10.0,variable,,Tea,,9", "11.0,variation,,Tea,5,,id:10,Size,S", "12.0,simple,,Pot,7,1"),
-      woo("10,variable,,Tea,,8", "11,variation,,Tea,5,,id:10,Size,S", "12,simple,,Pot,7,2"),
+      wooCommerceFile("10.0,variable,,Tea,,9", "11.0,variation,,Tea,5,,id:10,Size,S", "12.0,simple,,Pot,7,1"),
+      wooCommerceFile("10,variable,,Tea,,8", "11,variation,,Tea,5,,id:10,Size,S", "12,simple,,Pot,7,2"),
     ],
     "Tea 0 8; Tea - S 5 8; Pot 7 2",
   ],
@@ -82,25 +98,28 @@ const cases: Readonly<Record<string, readonly [files: readonly string[], outcome
     "Tea - S 5 2",
   ],
   "an id with another title": [
-    [woo("11,simple,,Kettle,9,5"), woo("11,simple,,Rug,9,4")],
+    [wooCommerceFile("11,simple,,Kettle,9,5"), wooCommerceFile("11,simple,,Rug,9,4")],
     /has the id of "Kettle"/,
   ],
   "an id and a price with another word in the title": [
-    [woo("11,simple,,Red T-Shirt,9,5"), woo("11,simple,,Blue T-Shirt,9,4")],
+    [wooCommerceFile("11,simple,,Red T-Shirt,9,5"), wooCommerceFile("11,simple,,Blue T-Shirt,9,4")],
     /has the id of "Red T-Shirt"/,
   ],
   "a variation without its product": [
-    [woo("1,variable,,Tea,,9", "2,variation,,Tea,5,,id:1,Size,S"), woo("2,variation,,Tea,6,,id:1,Size,S")],
+    [
+      wooCommerceFile("1,variable,,Tea,,9", "2,variation,,Tea,5,,id:1,Size,S"),
+      wooCommerceFile("2,variation,,Tea,6,,id:1,Size,S"),
+    ],
     "Tea 0 9; Tea - S 6 9",
   ],
   "an id of another shop": [
-    [woo("11,simple,K,Kettle,9,5"), woo("11,simple,R,Rug,9,4")],
+    [wooCommerceFile("11,simple,K,Kettle,9,5"), wooCommerceFile("11,simple,R,Rug,9,4")],
     "Kettle 9 5; Rug 9 4",
   ],
   "a corrected title of a shared stock": [
     [
-      woo("1,variable,,Cofee,,9", "2,variation,,Cofee,5,,id:1,Size,S"),
-      woo(
+      wooCommerceFile("1,variable,,Cofee,,9", "2,variation,,Cofee,5,,id:1,Size,S"),
+      wooCommerceFile(
         "3,variation,,Coffee,6,,id:1,Size,L",
         "2,variation,,Coffee,5,,id:1,Size,S",
         "1,variable,,Coffee,,8",
@@ -110,14 +129,14 @@ const cases: Readonly<Record<string, readonly [files: readonly string[], outcome
   ],
   "Square's regular variation, alone and beside another": [
     [
-      square("A,Tea,Regular,2,1", ",Bun,Regular,2,1"),
-      square("A,Tea,Regular,2,1", "B,Tea,Large,3,1", ",Bun,Regular,2,4", ",Bun,Large,3,1"),
-      square("A,Chai,Regular,2,5"),
+      squareFile("A,Tea,Regular,2,1", ",Bun,Regular,2,1"),
+      squareFile("A,Tea,Regular,2,1", "B,Tea,Large,3,1", ",Bun,Regular,2,4", ",Bun,Large,3,1"),
+      squareFile("A,Chai,Regular,2,5"),
     ],
     "Tea 2 5; Bun 2 4; Tea - Large 3 1; Bun - Large 3 1",
   ],
   "a shop's product without its variants": [
-    [wix("p,Product,Cap,C,9,3,Size,S", "p,Variant,,C1,,3,,S"), wix("p,Product,Cap,C,9,3,Size,S")],
+    [wixFile("p,Product,Cap,C,9,3,Size,S", "p,Variant,,C1,,3,,S"), wixFile("p,Product,Cap,C,9,3,Size,S")],
     /lacks its variant "Cap - S"/,
   ],
 };
@@ -126,8 +145,8 @@ for (const [what, [files, outcome]] of Object.entries(cases))
   test(`a later import matches its rows to the existing items, or is refused if ambiguous: ${what}`, async (t) => {
     const world = await worldFor(t);
     const others = (await allItems(world)).length;
-    for (const text of files.slice(0, -1)) await importSuccessfully(world, text, setStock);
-    const answer = await refusal(world, files.at(-1) ?? "", setStock);
+    for (const text of files.slice(0, -1)) await importSuccessfully(world, text, setStockQuery);
+    const answer = await importErrorMessage(world, files.at(-1) ?? "", setStockQuery);
     if (outcome instanceof RegExp) return assert.match(answer, outcome);
     const items = (await allItems(world))
       .slice(others)
@@ -138,14 +157,14 @@ for (const [what, [files, outcome]] of Object.entries(cases))
 test("importing another size of a product adds a variant and leaves the existing sizes unchanged, whatever the size column is called", async (t) => {
   const world = await worldFor(t);
   for (const [heading, query] of [["Talla"], ["options"], ["Cut", "?column=options=Cut"]]) {
-    const vests = file(`Product,${heading},price`);
+    const vests = csvWithHeadings(`Product,${heading},price`);
     for (const row of ["S,9", "XL,12"])
       assert.partialDeepStrictEqual(await importSuccessfully(world, vests(`Vest ${heading},${row}`), query), {
         added: 1,
         changed: 0,
       });
   }
-  assert.match(await warningsOf(world, "name,Cut,price\nVest Cut,M,10"), /cells under "Cut" are ignored/);
+  assert.match(await importWarnings(world, "name,Cut,price\nVest Cut,M,10"), /cells under "Cut" are ignored/);
 });
 
 test("importing a file again with its size column changes nothing if it was first imported with that column ignored", async (t) => {
@@ -158,6 +177,6 @@ test("importing a file again with its size column changes nothing if it was firs
 test("an item that was imported without a size takes the size of the first later row with its name, with a warning", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,price\nVest,9");
-  assert.match(await warningsOf(world, sizes("Vest,S,8,1")), /options were not known/);
-  assert.match(await warningsOf(world, sizes("Vest,XL,12,1")), /added as another variant/);
+  assert.match(await importWarnings(world, sizeFile("Vest,S,8,1")), /options were not known/);
+  assert.match(await importWarnings(world, sizeFile("Vest,XL,12,1")), /added as another variant/);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { underKey } from "../../../app/fixture.test-support.ts";
+import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
 import { encodeCommand } from "../../../app/schema.ts";
 import { byDepth, longTest } from "../../../lib/depth.test-support.ts";
 import {
@@ -11,45 +11,50 @@ import {
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import {
   allItems,
-  exportOf,
+  exportItemsText,
   type Item,
+  importErrorMessage,
   importSuccessfully,
-  refusal,
-  setStock,
+  setStockQuery,
 } from "./import.test-support.ts";
 
 /** Returns the imported items. They are the only ones with the topic "T". */
-const itemsOf = async (world: World): Promise<readonly Item[]> =>
+const importedItems = async (world: World): Promise<readonly Item[]> =>
   (await allItems(world)).filter(({ topic }) => topic === "T");
 
-const listed = async (world: World): Promise<readonly string[]> =>
-  (await itemsOf(world)).map(({ name, price, quantity }) => `${name}: ${quantity} at ${price}`);
+const describeImportedItems = async (world: World): Promise<readonly string[]> =>
+  (await importedItems(world)).map(({ name, price, quantity }) => `${name}: ${quantity} at ${price}`);
 
-const file =
+const csvWithHeadings =
   (headings: string) =>
   (...rows: readonly string[]): string =>
     [headings, ...rows.map((row) => `${row},T`)].join("\n");
-const products = file("Handle,Title,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty,Type");
-const inventory = file("Handle,Title,Option1 Value,SKU,Dock,HS Code,COO");
+const shopifyProductsFile = csvWithHeadings(
+  "Handle,Title,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty,Type",
+);
+const shopifyInventoryFile = csvWithHeadings("Handle,Title,Option1 Value,SKU,Dock,HS Code,COO");
 /**
  * Builds a file without shop-system ids. Its items are stored without a source, like those that version 0.3 imported.
  */
-const plain = file("name,price,quantity,topic");
-const jugs = ["jug-1,Jug,,,5,1", "jug,Jug,,,7,1"];
+const plainFile = csvWithHeadings("name,price,quantity,topic");
+const jugRows = ["jug-1,Jug,,,5,1", "jug,Jug,,,7,1"];
 
 for (const isOld of [false, true])
   test(`two Shopify products with the same title but different handles stay two items when re-imported in another order${isOld ? ", even if their handles were not stored" : ""}`, async (t) => {
     const world = await worldFor(t);
-    await importSuccessfully(world, isOld ? plain("Jug,5,1", "Jug (jug),7,1") : products(...jugs));
-    const { added, changed } = await importSuccessfully(world, products(...jugs.toReversed()));
+    await importSuccessfully(
+      world,
+      isOld ? plainFile("Jug,5,1", "Jug (jug),7,1") : shopifyProductsFile(...jugRows),
+    );
+    const { added, changed } = await importSuccessfully(world, shopifyProductsFile(...jugRows.toReversed()));
     assert.deepEqual([added, changed], [0, 0]);
     await importSuccessfully(
       world,
-      inventory("jug,Jug,Default Title,,4", "jug-1,Jug,Default Title,,3"),
-      setStock,
+      shopifyInventoryFile("jug,Jug,Default Title,,4", "jug-1,Jug,Default Title,,3"),
+      setStockQuery,
     );
-    await importSuccessfully(world, products("jug-1,Pitcher,,,6,"));
-    assert.deepEqual(await listed(world), ["Jug: 3 at 6", "Jug (jug): 4 at 7"]);
+    await importSuccessfully(world, shopifyProductsFile("jug-1,Pitcher,,,6,"));
+    assert.deepEqual(await describeImportedItems(world), ["Jug: 3 at 6", "Jug (jug): 4 at 7"]);
   });
 
 test("product ids from WooCommerce, Square and PrestaShop keep two items with the same name apart", async (t) => {
@@ -60,14 +65,17 @@ test("product ids from WooCommerce, Square and PrestaShop keep two items with th
   ] as const) {
     const world = await worldFor(t);
     const rows = [`1,${kind},Jug,5`, `2,${kind},Jug,7`];
-    for (const order of [rows, rows.toReversed()]) await importSuccessfully(world, file(headings)(...order));
-    assert.deepEqual(await listed(world), ["Jug: 0 at 5", "Jug (2): 0 at 7"]);
+    for (const order of [rows, rows.toReversed()])
+      await importSuccessfully(world, csvWithHeadings(headings)(...order));
+    assert.deepEqual(await describeImportedItems(world), ["Jug: 0 at 5", "Jug (2): 0 at 7"]);
   }
 });
 
 test("re-imported WooCommerce variants are matched by their ids, in any order and even without their product's row", async (t) => {
   const world = await worldFor(t);
-  const woo = file("ID,Type,Name,Parent,Attribute 1 name,Attribute 1 value(s),Regular price,Categories");
+  const woo = csvWithHeadings(
+    "ID,Type,Name,Parent,Attribute 1 name,Attribute 1 value(s),Regular price,Categories",
+  );
   const rows = [1, 3].flatMap((id) => [
     `${id},variable,Tee,,Size,S,`,
     `${id + 1},variation,Tee - S,id:${id},Size,S,${id}`,
@@ -79,41 +87,56 @@ test("re-imported WooCommerce variants are matched by their ids, in any order an
 
 test("a new Shopify handle with an existing title adds an item, but is refused as ambiguous if the existing item has no handle", async (t) => {
   const world = await worldFor(t);
-  await importSuccessfully(world, products("clock,Clock,,,900,1"));
-  await importSuccessfully(world, products("clock-1,Clock,,,20,2"));
-  assert.deepEqual(await listed(world), ["Clock: 1 at 900", "Clock (clock-1): 2 at 20"]);
-  await importSuccessfully(world, plain("Lamp,900,1"));
-  assert.match(await refusal(world, products("lamp-1,Lamp,,,20,2")), /may be about "Lamp", or about another/);
-  await importSuccessfully(world, products("lamp-1,Lamp,,,20,2", "lamp,Lamp,,,900,1"));
-  assert.deepEqual((await listed(world)).slice(2), ["Lamp: 1 at 900", "Lamp (lamp-1): 2 at 20"]);
+  await importSuccessfully(world, shopifyProductsFile("clock,Clock,,,900,1"));
+  await importSuccessfully(world, shopifyProductsFile("clock-1,Clock,,,20,2"));
+  assert.deepEqual(await describeImportedItems(world), ["Clock: 1 at 900", "Clock (clock-1): 2 at 20"]);
+  await importSuccessfully(world, plainFile("Lamp,900,1"));
+  assert.match(
+    await importErrorMessage(world, shopifyProductsFile("lamp-1,Lamp,,,20,2")),
+    /may be about "Lamp", or about another/,
+  );
+  await importSuccessfully(world, shopifyProductsFile("lamp-1,Lamp,,,20,2", "lamp,Lamp,,,900,1"));
+  assert.deepEqual((await describeImportedItems(world)).slice(2), [
+    "Lamp: 1 at 900",
+    "Lamp (lamp-1): 2 at 20",
+  ]);
 });
 
 test("a Shopify row whose handle or option changed is matched by its sku, and is refused as ambiguous if it has no sku", async (t) => {
   const world = await worldFor(t);
-  await importSuccessfully(world, products("tee,Tee,S,,9,1", "cap,Cap,S,c,9,1"));
-  assert.match(await refusal(world, products("tee,Tee,Small,,9,1")), /new variant, or "Tee - S"/);
-  assert.match(await refusal(world, products("pot,Pot,,c,9,1")), /another handle and another title/);
+  await importSuccessfully(world, shopifyProductsFile("tee,Tee,S,,9,1", "cap,Cap,S,c,9,1"));
+  assert.match(
+    await importErrorMessage(world, shopifyProductsFile("tee,Tee,Small,,9,1")),
+    /new variant, or "Tee - S"/,
+  );
+  assert.match(
+    await importErrorMessage(world, shopifyProductsFile("pot,Pot,,c,9,1")),
+    /another handle and another title/,
+  );
   for (const row of ["cap,Cap,Small,c,9,1", "hat,Cap,Small,c,9,1", "hat,Cap,Small,,9,1"])
-    assert.equal((await importSuccessfully(world, products(row))).added, 0);
-  assert.equal((await importSuccessfully(world, products("tee,Tee,M,,9,1", "tee,,S,,9,1"))).added, 1);
+    assert.equal((await importSuccessfully(world, shopifyProductsFile(row))).added, 0);
+  assert.equal(
+    (await importSuccessfully(world, shopifyProductsFile("tee,Tee,M,,9,1", "tee,,S,,9,1"))).added,
+    1,
+  );
 });
 
 for (const heading of ["sku", "size"])
   test(`a spreadsheet that splits an existing item into variants by ${heading} is refused until that item is retired`, async (t) => {
     const world = await worldFor(t);
-    await importSuccessfully(world, plain("Tee,9,5"));
-    const split = file(`name,${heading},price,quantity,topic`)("Tee,S,9,2", "Tee,M,9,3");
+    await importSuccessfully(world, plainFile("Tee,9,5"));
+    const split = csvWithHeadings(`name,${heading},price,quantity,topic`)("Tee,S,9,2", "Tee,M,9,3");
     assert.match(
-      await refusal(world, split),
+      await importErrorMessage(world, split),
       /duplicate the existing item "Tee".* with several skus or options/,
     );
-    await importSuccessfully(world, file("name,retired,topic")("Tee,yes"));
+    await importSuccessfully(world, csvWithHeadings("name,retired,topic")("Tee,yes"));
     for (const added of [2, 0]) assert.equal((await importSuccessfully(world, split)).added, added);
   });
 
 test("when several rows have an existing item's name, the row with its sku matches it, and the others add items", async (t) => {
   const world = await worldFor(t);
-  const sizes = file("name,sku,size,price,quantity,topic");
+  const sizes = csvWithHeadings("name,sku,size,price,quantity,topic");
   await importSuccessfully(world, sizes("Tee,s,,9,2"));
   assert.equal((await importSuccessfully(world, sizes("Tee,m,M,9,3", "Tee,s,S,9,2"))).added, 1);
 });
@@ -122,71 +145,75 @@ test("if two rows of a Shopify file have the same sku, re-importing them in any 
   const world = await worldFor(t);
   const rows = ["a,A,,x,1,1", "b,B,,x,2,2"];
   for (const order of [rows, rows.toReversed(), rows.slice(1)])
-    await importSuccessfully(world, products(...order));
-  assert.deepEqual(await listed(world), ["A: 1 at 1", "B: 2 at 2"]);
+    await importSuccessfully(world, shopifyProductsFile(...order));
+  assert.deepEqual(await describeImportedItems(world), ["A: 1 at 1", "B: 2 at 2"]);
 });
 
 test("a Shopify file with a new title for only one variant renames the product for all its variants", async (t) => {
   const world = await worldFor(t);
-  await importSuccessfully(world, products("r,Runer,41,,9,1", "r,,42,,9,1"));
-  await importSuccessfully(world, products("r,Runner,42,,9,1"));
+  await importSuccessfully(world, shopifyProductsFile("r,Runer,41,,9,1", "r,,42,,9,1"));
+  await importSuccessfully(world, shopifyProductsFile("r,Runner,42,,9,1"));
   assert.deepEqual(
-    (await itemsOf(world)).map(({ product }) => product),
+    (await importedItems(world)).map(({ product }) => product),
     ["Runner", "Runner"],
   );
 });
 
 test("a dry run reports a refusal from the market's own checks, with the same message as the real import", async (t) => {
   const world = await worldFor(t);
-  const variants = file("name,price,product,product terms,topic");
+  const variants = csvWithHeadings("name,price,product,product terms,topic");
   await importSuccessfully(world, variants("A,1,Air,max per customer=1", "B,1,Air,"));
   const escaping = variants("B,1,Other,");
   const { problems } = await importSuccessfully(world, escaping, "?dryRun=true");
-  assert.deepEqual(problems, [{ problem: await refusal(world, escaping) }]);
+  assert.deepEqual(problems, [{ problem: await importErrorMessage(world, escaping) }]);
 });
 
 test("if an item is edited during a dry run, the reply warns that the market's limits were not checked", async (t) => {
   const world = await worldFor(t);
-  await importSuccessfully(world, plain("Jug,5,1"));
+  await importSuccessfully(world, plainFile("Jug,5,1"));
   const edit = encodeCommand({
     kind: "edit-item",
-    id: underKey(1),
+    id: idempotencyKeyId(1),
     item: { kind: "name", name: "Jug" },
     delta: 1,
   });
   for (const replica of world.replicas)
-    replica.spoils = ({ kind }) => {
+    replica.corruptsReplyTo = ({ kind }) => {
       if (kind === "stage-import") world.market.submit([edit]);
       return false;
     };
-  const outcome = await importSuccessfully(world, plain("Mug,5,1"), "?dryRun=true");
+  const outcome = await importSuccessfully(world, plainFile("Mug,5,1"), "?dryRun=true");
   assert.match(JSON.stringify(outcome), /"added":1,.*edited or imported during this dry run/);
-  assert.deepEqual(await listed(world), ["Jug: 2 at 5"]);
+  assert.deepEqual(await describeImportedItems(world), ["Jug: 2 at 5"]);
 });
 
 test("an import refuses a name that contains terminal colour codes", async (t) => {
   const world = await worldFor(t);
   const name = "\u001b[32mTop\u001b[0m";
-  const sizes = file("name,size,price,topic");
-  for (const body of [plain(`${name},5,1`), sizes(`${name},S,5`, ",M,5"), products(`top,${name},S,,5,1`)])
-    assert.match(await refusal(world, body), /Line 2: .*control character/);
+  const sizes = csvWithHeadings("name,size,price,topic");
+  for (const body of [
+    plainFile(`${name},5,1`),
+    sizes(`${name},S,5`, ",M,5"),
+    shopifyProductsFile(`top,${name},S,,5,1`),
+  ])
+    assert.match(await importErrorMessage(world, body), /Line 2: .*control character/);
 });
 
 test("Shopify files can be imported under rules version 8, which does not store handles", async (t) => {
   const world = await worldFor(t, { rules: 8 });
-  await importSuccessfully(world, products("jug,Jug,,,5,2"), "?dryRun=true");
-  await importSuccessfully(world, products("jug,Jug,,,5,2"));
-  await importSuccessfully(world, inventory("jug,Jug,Default Title,,3"), setStock);
-  assert.deepEqual(await listed(world), ["Jug: 3 at 5"]);
+  await importSuccessfully(world, shopifyProductsFile("jug,Jug,,,5,2"), "?dryRun=true");
+  await importSuccessfully(world, shopifyProductsFile("jug,Jug,,,5,2"));
+  await importSuccessfully(world, shopifyInventoryFile("jug,Jug,Default Title,,3"), setStockQuery);
+  assert.deepEqual(await describeImportedItems(world), ["Jug: 3 at 5"]);
 });
 
 for (const heading of ["quantity", "quantity @ north"])
   test(`an edit of the exported "${heading}" column is applied once, even if units were written off since the export`, async (t) => {
     const world = await worldFor(t);
-    await importSuccessfully(world, file(`name,price,${heading},topic`)("Jug,5,12"));
+    await importSuccessfully(world, csvWithHeadings(`name,price,${heading},topic`)("Jug,5,12"));
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
-    const edited = (await exportOf(world, "csv")).replace(/^(Jug,.*?),10,/m, "$1,9,");
+    const edited = (await exportItemsText(world, "csv")).replace(/^(Jug,.*?),10,/m, "$1,9,");
     const { body } = await world.post("/orders/0/return", {
       lines: [{ line: 0, quantity: 1 }],
       restock: false,
@@ -194,16 +221,19 @@ for (const heading of ["quantity", "quantity @ north"])
     assert.equal(body.error?.message, undefined);
     assert.equal((await world.post("/orders/1/cancel", { restock: false })).status, 200);
     for (const changed of [1, 0]) assert.equal((await importSuccessfully(world, edited)).changed, changed);
-    assert.deepEqual(await listed(world), ["Jug: 9 at 5"]);
+    assert.deepEqual(await describeImportedItems(world), ["Jug: 9 at 5"]);
   });
 
 test("a file with both skus and product ids uses the skus, which replace ids that an earlier import stored as skus", async (t) => {
   const world = await worldFor(t);
-  await importSuccessfully(world, file("Product ID,Name,Price,Category")("71,Jug,5"));
-  const both = file("Product ID,Product Code/SKU,Name,Price,Category,Product UPC/EAN");
-  assert.match(await refusal(world, both("71,J,Pitcher,5")), /id is the sku of "Jug"/);
-  const bigCommerce = file("Item Type,Product ID,Product Code/SKU,Product Name,Price,Category");
-  assert.match(await refusal(world, bigCommerce("Product,71,J,Pitcher,5")), /id is the sku of "Jug"/);
+  await importSuccessfully(world, csvWithHeadings("Product ID,Name,Price,Category")("71,Jug,5"));
+  const both = csvWithHeadings("Product ID,Product Code/SKU,Name,Price,Category,Product UPC/EAN");
+  assert.match(await importErrorMessage(world, both("71,J,Pitcher,5")), /id is the sku of "Jug"/);
+  const bigCommerce = csvWithHeadings("Item Type,Product ID,Product Code/SKU,Product Name,Price,Category");
+  assert.match(
+    await importErrorMessage(world, bigCommerce("Product,71,J,Pitcher,5")),
+    /id is the sku of "Jug"/,
+  );
   assert.partialDeepStrictEqual(
     await importSuccessfully(world, bigCommerce("Product,71,J,Jug,5"), "?dryRun=true"),
     {
@@ -213,7 +243,7 @@ test("a file with both skus and product ids uses the skus, which replace ids tha
   );
   await importSuccessfully(world, both("71,J,Jug,5", "72,M,Mug,3"));
   assert.deepEqual(
-    (await itemsOf(world)).map(({ sku }) => sku),
+    (await importedItems(world)).map(({ sku }) => sku),
     ["J", "M"],
   );
 });
@@ -224,10 +254,17 @@ longTest(
     const world = await worldFor(t);
     const rows = (end: string) =>
       Array.from({ length: 5_001 }, (_, i) => `p${i},P${i},Default Title,,${end}`);
-    await importSuccessfully(world, products(...rows("5,2")));
-    const { problems } = await importSuccessfully(world, inventory(...rows("1")), `${setStock}&dryRun=true`);
+    await importSuccessfully(world, shopifyProductsFile(...rows("5,2")));
+    const { problems } = await importSuccessfully(
+      world,
+      shopifyInventoryFile(...rows("1")),
+      `${setStockQuery}&dryRun=true`,
+    );
     assert.match(problems[0]?.problem ?? "", /at most 5,000/);
-    assert.equal((await importSuccessfully(world, inventory(...rows("2")), setStock)).changed, 5_001);
+    assert.equal(
+      (await importSuccessfully(world, shopifyInventoryFile(...rows("2")), setStockQuery)).changed,
+      5_001,
+    );
     assert.partialDeepStrictEqual((await world.get("/stocks/P5000")).body.data, {
       quantity: 2,
       locations: [{ name: "Dock", quantity: 2 }],
@@ -238,7 +275,7 @@ longTest(
 /**
  * Generates rows of a Shopify file. Each variant has a unique price, by which the test identifies it whatever its name.
  */
-const catalogs = fc
+const arbitraryShopifyRows = fc
   .array(
     fc.tuple(
       fc.constantFrom("Jug", "JUG", "Jug - S", "Tee", "42"),
@@ -258,7 +295,7 @@ const catalogs = fc
   );
 
 /** Generates rows of a plain spreadsheet. It has no handles, so each product needs a unique name. */
-const tables = fc
+const arbitraryPlainRows = fc
   .array(fc.tuple(fc.subarray(["S", "M", "L"]), fc.boolean()), { minLength: 2, maxLength: 5 })
   .map((all) =>
     all.flatMap(([sizes, hasSkus], p) =>
@@ -271,8 +308,13 @@ const tables = fc
   );
 
 const formats = [
-  ["Shopify's files", catalogs, products, inventory],
-  ["plain tables", tables, file("name,size,sku,price,quantity,topic"), file("name,size,sku,quantity,topic")],
+  ["Shopify's files", arbitraryShopifyRows, shopifyProductsFile, shopifyInventoryFile],
+  [
+    "plain tables",
+    arbitraryPlainRows,
+    csvWithHeadings("name,size,sku,price,quantity,topic"),
+    csvWithHeadings("name,size,sku,quantity,topic"),
+  ],
 ] as const;
 
 for (const [format, someRows, withPrices, withCounts] of formats)
@@ -297,11 +339,11 @@ for (const [format, someRows, withPrices, withCounts] of formats)
             const { changed } = await importSuccessfully(
               world,
               (isCount ? withCounts : withPrices)(...lines),
-              setStock,
+              setStockQuery,
             );
             assert.equal(changed, isCount ? part.length : 0);
           }
-          const items = (await itemsOf(world)).toSorted((a, b) => a.price - b.price);
+          const items = (await importedItems(world)).toSorted((a, b) => a.price - b.price);
           assert.deepEqual(
             items.map(({ price, quantity, product }, i) => [
               price,

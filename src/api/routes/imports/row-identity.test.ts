@@ -8,26 +8,29 @@ import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
 import {
   allItems,
   askSimilarOptions,
-  exportOf,
+  exportItemsText,
   type Item,
+  importErrorMessage,
   importSuccessfully,
-  refusal,
-  setStock,
+  setStockQuery,
 } from "./import.test-support.ts";
-import { type FileFormat, fileFormats, type Variant, writeFile } from "./shop-files.test-support.ts";
+import { type FileFormat, fileFormats, renderShopFile, type Variant } from "./shop-files.test-support.ts";
 
 const sizes = ["S", "M", "L", "XL"] as const;
 
-const products = fc.array(fc.record({ sizes: fc.subarray(sizes.slice(0, -1)), hasSkus: fc.boolean() }), {
-  minLength: 2,
-  maxLength: 3,
-});
+const arbitraryProducts = fc.array(
+  fc.record({ sizes: fc.subarray(sizes.slice(0, -1)), hasSkus: fc.boolean() }),
+  {
+    minLength: 2,
+    maxLength: 3,
+  },
+);
 
 /**
  * A step edits one product in the simulated shop, and then imports a partial file. `ranks` says which rows that file
  * has (those that are not null), and in what order.
  */
-const step = fc.record({
+const arbitraryStep = fc.record({
   edit: fc.constantFrom("none", "title", "variant"),
   product: fc.nat(2),
   ranks: fc.array(fc.option(fc.nat(9), { freq: 2 }), { minLength: 12, maxLength: 12 }),
@@ -38,12 +41,12 @@ type ValueOf<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : 
  * Imports a shop's catalog, performs the steps, and checks the market's items after each. Each run has its own products
  * and prices, so that all runs can share one market. A variant is identified by its unique price.
  */
-async function runHistory(
+async function runImportSteps(
   world: World,
   format: FileFormat,
   run: number,
-  given: ValueOf<typeof products>,
-  steps: readonly ValueOf<typeof step>[],
+  given: ValueOf<typeof arbitraryProducts>,
+  steps: readonly ValueOf<typeof arbitraryStep>[],
 ): Promise<void> {
   const first = 1_000 + 100 * run;
   const variantOf = (product: number, size: string, title: string, hasSku: boolean): Variant => {
@@ -58,7 +61,7 @@ async function runHistory(
   const catalog = format.catalog ?? format;
   const others = (await allItems(world)).length;
   const items = async () => (await allItems(world)).slice(others);
-  await importSuccessfully(world, writeFile(catalog, shop));
+  await importSuccessfully(world, renderShopFile(catalog, shop));
   for (const [i, { edit, product, ranks }] of steps.entries()) {
     const edited = shop.filter((variant) => variant.product === first + 10 * (product % given.length));
     const last = edited.at(-1) as Variant;
@@ -75,7 +78,7 @@ async function runHistory(
     const before = await items();
     const send = (query = ""): Promise<string> => {
       for (const row of rows) row.units = 2 + i;
-      return refusal(world, writeFile(format, rows), setStock + query);
+      return importErrorMessage(world, renderShopFile(format, rows), setStockQuery + query);
     };
     let answer = await send();
     if (isAdded && /may be a new variant/.test(answer)) {
@@ -87,7 +90,7 @@ async function runHistory(
       assert.deepEqual(await items(), before);
       answer = await send("&similar=same");
     }
-    assert.equal(answer, "none", writeFile(format, rows));
+    assert.equal(answer, "none", renderShopFile(format, rows));
     const after = await items();
     assert.deepEqual(
       after.map(({ price, quantity }) => [price, quantity]),
@@ -109,16 +112,18 @@ async function runHistory(
  * Fixed cases, so that every test run covers a one-row file, an added variant and a corrected title, with and without
  * skus.
  */
-const examples = [false, true].map((hasSkus): [ValueOf<typeof products>, ValueOf<typeof step>[]] => [
-  [
-    { sizes: ["S", "M"], hasSkus },
-    { sizes: ["S"], hasSkus },
+const fixedExamples = [false, true].map(
+  (hasSkus): [ValueOf<typeof arbitraryProducts>, ValueOf<typeof arbitraryStep>[]] => [
+    [
+      { sizes: ["S", "M"], hasSkus },
+      { sizes: ["S"], hasSkus },
+    ],
+    [
+      { edit: "variant", product: 1, ranks: [null, 0] },
+      { edit: "title", product: 0, ranks: [0, null, 1] },
+    ],
   ],
-  [
-    { edit: "variant", product: 1, ranks: [null, 0] },
-    { edit: "title", product: 0, ranks: [0, null, 1] },
-  ],
-]);
+);
 
 test("importing a partial file, a corrected title or a new variant duplicates no item and changes no other", async (t) => {
   assert.deepEqual(
@@ -130,15 +135,21 @@ test("importing a partial file, a corrected title or a new variant duplicates no
       `file format ${format.name}, with the headings ${format.headings.slice(0, 30)}`,
       async (t) => {
         const world = await worldFor(t, askSimilarOptions);
-        const sample = writeFile(format, [{ product: 1, id: 2, title: "A", size: "", sku: "a", units: 1 }]);
+        const sample = renderShopFile(format, [
+          { product: 1, id: 2, title: "A", size: "", sku: "a", units: 1 },
+        ]);
         assert.equal((await importSuccessfully(world, sample, "?dryRun=true")).format, format.name);
         let runs = 0;
         const property = fc.asyncProperty(
-          products,
-          fc.array(step, { minLength: 1, maxLength: 4 }),
-          (given, steps) => runHistory(world, format, runs++, given, steps),
+          arbitraryProducts,
+          fc.array(arbitraryStep, { minLength: 1, maxLength: 4 }),
+          (given, steps) => runImportSteps(world, format, runs++, given, steps),
         );
-        await fc.assert(property, { examples, numRuns: byDepth(1, 3, 40), endOnFailure: true });
+        await fc.assert(property, {
+          examples: fixedExamples,
+          numRuns: byDepth(1, 3, 40),
+          endOnFailure: true,
+        });
       },
     );
 });
@@ -152,7 +163,7 @@ test("reimporting the market's own export duplicates no item, and a corrected na
     const added = chosen.map((_, i) => `${title},size=S${i},${hasSkus ? `${runs}-S${i}` : ""},9,1`);
     await importSuccessfully(world, ["product,options,sku,price,quantity", ...added].join("\n"));
     const expected = [...(await allItems(world))];
-    const [headings, ...lines] = (await exportOf(world)).trim().split("\r\n");
+    const [headings, ...lines] = (await exportItemsText(world)).trim().split("\r\n");
     const rows = chosen.flatMap((edit, i) => {
       const at = lines.length - chosen.length + i;
       const [line = "", item = assert.fail()] = [lines[at], expected[at]];

@@ -1,23 +1,23 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { call, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { allItems, exportOf, importSuccessfully, warningsOf } from "./import.test-support.ts";
+import { fetchAnswer, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { allItems, exportItemsText, importSuccessfully, importWarnings } from "./import.test-support.ts";
 
 test("an import warns when it adds a free item, or makes a retired or hidden item available", async (t) => {
   const world = await worldFor(t);
-  assert.match(await warningsOf(world, "name,price,quantity\nPin,0,4"), /new item has the price 0/);
-  assert.equal(await warningsOf(world, "name,price,quantity,retired,hidden\nCap,0,4,yes,yes"), "");
+  assert.match(await importWarnings(world, "name,price,quantity\nPin,0,4"), /new item has the price 0/);
+  assert.equal(await importWarnings(world, "name,price,quantity,retired,hidden\nCap,0,4,yes,yes"), "");
   assert.match(
-    await warningsOf(world, "Handle,Title,Variant Price,Status\ncap,Cap,5,active"),
+    await importWarnings(world, "Handle,Title,Variant Price,Status\ncap,Cap,5,active"),
     /on sale again/,
   );
-  assert.match(await warningsOf(world, "name,hidden\nCap,no"), /becomes visible/);
+  assert.match(await importWarnings(world, "name,hidden\nCap,no"), /becomes visible/);
 });
 
 test("an import warns about an ignored column of yes/no values, whatever its heading", async (t) => {
   const world = await worldFor(t);
   const warnings = (heading: string, on: string, off: string) =>
-    warningsOf(world, `name,price,quantity,${heading}\nA,1,5,${on}\nB,1,5,${off}`, "?dryRun=true");
+    importWarnings(world, `name,price,quantity,${heading}\nA,1,5,${on}\nB,1,5,${off}`, "?dryRun=true");
   for (const [heading, on, off] of [
     ["sale_ok", "True", "False"],
     ["Actief", "ja", "nee"],
@@ -29,22 +29,22 @@ test("an import warns about an ignored column of yes/no values, whatever its hea
   assert.equal(await warnings("Weight", "1", "2"), "");
   const shop =
     "ID,Type,Name,Regular price,Stock,Published,Is featured?,Width,Actief\n1,simple,A,5,1,1,1,0,1\n2,simple,B,5,0,0,0,0,0";
-  assert.match(await warningsOf(world, shop, "?dryRun=true"), /were not read: "Actief"\./);
+  assert.match(await importWarnings(world, shop, "?dryRun=true"), /were not read: "Actief"\./);
 });
 
 test("if a spreadsheet turned the sku 12E3 into 12000, the import warns and the item keeps its sku", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,sku,price\nBolt,12E3,1");
   for (const file of [
-    (await exportOf(world)).replace("12E3", "12000"),
+    (await exportItemsText(world)).replace("12E3", "12000"),
     "name,sku\nBolt,12000",
     "name,sku,price\nNut,12000,1",
   ])
-    assert.match(await warningsOf(world, file), /turned the sku "12E3" into the number "12000"/);
+    assert.match(await importWarnings(world, file), /turned the sku "12E3" into the number "12000"/);
   assert.equal((await world.get("/stocks/Bolt")).body.data.sku, "12E3");
 });
 
-const shipping = [
+const filesWithShippingColumn = [
   "Handle,Title,Variant Price,Variant Requires Shipping\nlp,LP,5,TRUE\nmp3,MP3,5,FALSE",
   'ID,Type,Name,Regular price,Parent\n1,"simple, downloadable",LP,5,\n2,"simple, downloadable, virtual",MP3,5,',
   "sku,product_type,name,price,product_online\nL,simple,LP,5,1\nM,downloadable,MP3,5,1",
@@ -55,9 +55,9 @@ const shipping = [
 
 test("an import sets requiresShipping from the physical or digital product type in each shop system's export", async (t) => {
   const world = await worldFor(t);
-  for (const file of shipping) {
+  for (const file of filesWithShippingColumn) {
     await importSuccessfully(world, "name,price,requires shipping\nLP,5,no\nMP3,5,yes");
-    assert.match(await warningsOf(world, file), /no longer requires shipping/);
+    assert.match(await importWarnings(world, file), /no longer requires shipping/);
     const shipped = (await allItems(world)).filter((item) => item.requiresShipping);
     assert.deepEqual(
       shipped.map(({ name }) => name),
@@ -65,14 +65,20 @@ test("an import sets requiresShipping from the physical or digital product type 
       file,
     );
   }
-  assert.equal((await importSuccessfully(await worldFor(t, { rules: 8 }), shipping[0])).added, 2);
+  assert.equal(
+    (await importSuccessfully(await worldFor(t, { rules: 8 }), filesWithShippingColumn[0])).added,
+    2,
+  );
 });
 
 test('an imported WooCommerce variation marked "virtual" needs no shipping, even if the market\'s default for new items is to ship', async (t) => {
   const world = await worldFor(t);
   const body = '{"requiresShipping":true}';
   const headers = { "content-type": "application/json" };
-  assert.equal((await call(`${world.url}/item-defaults`, { method: "PATCH", headers, body })).status, 200);
+  assert.equal(
+    (await fetchAnswer(`${world.url}/item-defaults`, { method: "PATCH", headers, body })).status,
+    200,
+  );
   await importSuccessfully(
     world,
     'ID,Type,Name,Regular price,Stock,Parent\n1,variable,Gig,,9,\n2,"variation, virtual",Mobile,5,,id:1\n3,variation,Paper,6,,id:1',
@@ -87,7 +93,7 @@ test("an import that turns on shipping for an item warns that its earlier orders
   const world = await worldFor(t);
   await importSuccessfully(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
   await world.post("/orders", { lines: [{ name: "Box", quantity: 1 }] });
-  const warnings = await warningsOf(world, "name,requires shipping\nLP,yes\nCD,yes");
+  const warnings = await importWarnings(world, "name,requires shipping\nLP,yes\nCD,yes");
   const [, path = ""] = /^"LP" now requires shipping.* GET (\S+)\.$/.exec(warnings) ?? assert.fail(warnings);
   assert.match(JSON.stringify((await world.get(path)).body.data), /"Box"/);
 });

@@ -5,7 +5,7 @@ import type { ItemDifference } from "./item-comparison.ts";
 import { quoted } from "./quoted.ts";
 
 /** Returns a row's warnings. Rows with the same cause get the same text, so that it is reported once. */
-export function saleNotes(change: ItemDifference): readonly string[] {
+export function rowSaleWarnings(change: ItemDifference): readonly string[] {
   if (change.kind === "added") {
     const { priceMinor, terms } = change.item;
     return priceMinor === 0 && !terms?.retired ? ["The new item has the price 0, so it is given away."] : [];
@@ -25,7 +25,7 @@ export function saleNotes(change: ItemDifference): readonly string[] {
  * Warns if a row turns on `requiresShipping` for an item that was already sold, because it applies only to later
  * orders.
  */
-export function missedOrdersWarning(change: ItemDifference): string | undefined {
+export function unshippedOrdersWarning(change: ItemDifference): string | undefined {
   if (change.kind === "added" || !change.edit.terms?.requiresShipping) return undefined;
   const { item } = change;
   // `volume` omits units that were sold in bundles, so also compare the units supplied with those on hand.

@@ -31,7 +31,7 @@ export interface FileFormat {
   readonly catalog?: FileFormat;
 }
 
-export function writeFile(
+export function renderShopFile(
   { headings, row, parent, single = row }: FileFormat,
   variants: readonly Variant[],
 ): string {

@@ -4,7 +4,7 @@
  */
 import type { FoundSource, ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { exponentCodes } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { scientificNotationCodes } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { sourceKey } from "../../spreadsheets/file-sources.ts";
@@ -28,7 +28,7 @@ export type FindRelatives = (keys: {
   readonly products: readonly string[];
 }) => Promise<readonly FoundSource[] | undefined>;
 
-export interface Candidates {
+export interface CandidateItems {
   readonly items: FoundItems;
   readonly sources: ReadonlyMap<number, ItemSource | undefined>;
   /** The items, keyed by the `sourceKey` of their source. */
@@ -51,7 +51,7 @@ export async function lookUpCandidates(
   find: FindItems,
   findSources: FindSources | undefined,
   findRelatives: FindRelatives | undefined,
-): Promise<Candidates | undefined> {
+): Promise<CandidateItems | undefined> {
   const variants = distinct(rows.map(({ source }) => source?.id?.variant));
   const products = distinct(rows.flatMap(({ variant }) => [variant?.plain.product, variant?.coded.product]));
   const relatives =
@@ -77,7 +77,9 @@ export async function lookUpCandidates(
       ...names.map((one) => one?.name),
       ...rows.flatMap(({ baseName, otherName, variant }) => [baseName, otherName, variant?.name]),
     ]),
-    skus: distinct(rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...exponentCodes(sku ?? "")])),
+    skus: distinct(
+      rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...scientificNotationCodes(sku ?? "")]),
+    ),
   });
   if (matching === undefined) return undefined;
   // Remove duplicates: a query that was split in two may find the same item in both halves.

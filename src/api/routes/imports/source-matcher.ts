@@ -7,19 +7,19 @@
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { isSpoiledCode } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { isCorruptedCode } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow, RowSource } from "../../spreadsheets/columns/item-row.ts";
 import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
-import { tableSystem } from "../../spreadsheets/table-variant.ts";
+import { genericTableSystem } from "../../spreadsheets/table-variant.ts";
 import { formerSkuQuestion } from "./item-comparison.ts";
-import { hasOtherSku, isSameName, productOf } from "./item-likeness.ts";
+import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
 import { quoted } from "./quoted.ts";
-import type { Candidates } from "./source-lookup.ts";
-import { isSimilar } from "./spelling-index.ts";
+import type { CandidateItems } from "./source-lookup.ts";
+import { isSimilarSpelling } from "./spelling-index.ts";
 
-export interface Match {
+export interface SourceMatch {
   /** The row with its final name, sku and product. */
   readonly row: ItemFileRow;
   /** The existing item that the row refers to, or undefined if the row adds an item. */
@@ -35,52 +35,60 @@ type MatchOutcome = ItemRow | undefined | string;
 const sameNameRowsMax = 100;
 
 /** Returns the item's stored identity in a shop system, if that is the system from which the row comes. */
-function sourceOf(item: ItemRow, { stored }: RowSource, { sources }: Candidates): ItemSource | undefined {
+function sourceInSameSystem(
+  item: ItemRow,
+  { stored }: RowSource,
+  { sources }: CandidateItems,
+): ItemSource | undefined {
   const source = sources.get(item.id);
   return source?.system === stored.system ? source : undefined;
 }
 
-const withSource = (source: ItemSource, found: Candidates): ItemRow | undefined =>
+const findItemBySource = (source: ItemSource, found: CandidateItems): ItemRow | undefined =>
   found.bySource.get(sourceKey(source));
 
 /** The items that were imported with the same handle as this one, including itself. */
-function siblingsOf(item: ItemRow, source: RowSource, found: Candidates): readonly ItemRow[] {
-  return found.byHandle.get(sourceOf(item, source, found)?.handle ?? "") ?? [];
+function itemsWithSameHandle(item: ItemRow, source: RowSource, found: CandidateItems): readonly ItemRow[] {
+  return found.byHandle.get(sourceInSameSystem(item, source, found)?.handle ?? "") ?? [];
 }
 
 /**
  * Whether a row plausibly describes this item: it has the same title, or the same price and a similarly spelt title.
  */
-function isCorrection({ priceMinor }: ItemFileRow, { plain, coded }: RowSource, item: ItemRow): boolean {
+function hasSameOrCorrectedTitle(
+  { priceMinor }: ItemFileRow,
+  { plain, coded }: RowSource,
+  item: ItemRow,
+): boolean {
   const isSamePrice = (priceMinor ?? item.priceMinor) === item.priceMinor;
   const agree = (before: string | undefined, now: string): boolean =>
-    before !== undefined && (isSameName(before, now) || (isSamePrice && isSimilar(before, now)));
+    before !== undefined && (isSameName(before, now) || (isSamePrice && isSimilarSpelling(before, now)));
   return [plain, coded].some(
-    ({ name, product = name }) => agree(item.name, name) || agree(productOf(item), product),
+    ({ name, product = name }) => agree(item.name, name) || agree(productNameOf(item), product),
   );
 }
 
 export class SourceMatcher {
   readonly #file: ItemFile;
   /** The line on which each handle and variant first appeared, keyed by `sourceKey`. Used to detect duplicate rows. */
-  readonly #lines = new Map<string, number>();
+  readonly #linesBySource = new Map<string, number>();
   readonly #matchedIds = new Set<number>();
   /** The names of the items that this file adds. All names in these sets and maps are normalised with `nameKey`. */
   readonly #addedNames = new Set<string>();
   /** The titles of rows that matched an item with a different name, such as one with a code appended. */
   readonly #sharedNames = new Set<string>();
   /** The product name chosen for each handle, and the set of all chosen product names. */
-  readonly #products = new Map<string, string>();
+  readonly #productsByHandle = new Map<string, string>();
   readonly #takenProducts = new Set<string>();
   /**
    * The deferred rows: those that have an existing item's name, keyed by its id, and variants that wait for their
    * product.
    */
-  readonly #claims = new Map<number, ItemFileRow[]>();
-  readonly #newVariants: ItemFileRow[] = [];
-  readonly #renamedVariants = new Map<number, Match>();
+  readonly #deferredRowsByItem = new Map<number, ItemFileRow[]>();
+  readonly #deferredVariants: ItemFileRow[] = [];
+  readonly #renamedVariants = new Map<number, SourceMatch>();
   /** For each handle whose variants share one stock: the name of the item that holds this stock. */
-  readonly #pools = new Map<string, string>();
+  readonly #sharedStockItemByHandle = new Map<string, string>();
   #mayDefer = true;
 
   constructor(file: ItemFile) {
@@ -88,36 +96,38 @@ export class SourceMatcher {
   }
 
   /** Matches a row to an item. Returns a question for the user if that is ambiguous, and `undefined` if the row is deferred. */
-  match(row: ItemFileRow, source: RowSource, found: Candidates): Match | string | undefined {
+  match(row: ItemFileRow, source: RowSource, found: CandidateItems): SourceMatch | string | undefined {
     const key = sourceKey(source.stored);
-    const first = this.#lines.get(key) ?? row.line;
+    const first = this.#linesBySource.get(key) ?? row.line;
     if (first !== row.line) return `Line ${first} is about the same item. Delete one of them.`;
-    this.#lines.set(key, first);
+    this.#linesBySource.set(key, first);
     const siblings = found.byHandle.get(source.stored.handle) ?? [];
-    const known = withSource(source.stored, found);
-    const [former] = source.former.flatMap((one) => withSource(one, found) ?? []);
-    const identified = known ?? former ?? this.#byId(row, source, found);
+    const known = findItemBySource(source.stored, found);
+    const [former] = source.former.flatMap((one) => findItemBySource(one, found) ?? []);
+    const identified = known ?? former ?? this.#matchById(row, source, found);
     let item =
-      identified ?? this.#bySku(row, source, found) ?? this.#unclaimed(source.coded.name, source, found);
-    if (item === undefined && this.#mayDefer && this.#defer(row, source, found)) return undefined;
-    const pool = row.usesPool && this.#pools.get(source.stored.handle);
-    if (row.usesPool && pool === undefined && this.#mayDefer) return void this.#newVariants.push(row);
+      identified ??
+      this.#matchBySku(row, source, found) ??
+      this.#findUnmatchedItemNamed(source.coded.name, source, found);
+    if (item === undefined && this.#mayDefer && this.#tryDefer(row, source, found)) return undefined;
+    const pool = row.usesPool && this.#sharedStockItemByHandle.get(source.stored.handle);
+    if (row.usesPool && pool === undefined && this.#mayDefer) return void this.#deferredVariants.push(row);
     item ??=
-      this.#byName(row, source, found) ??
-      this.#unclaimed(row.otherName ?? "", source, found) ??
+      this.#matchByName(row, source, found) ??
+      this.#findUnmatchedItemNamed(row.otherName ?? "", source, found) ??
       this.#variantQuestion(row, siblings, found);
     if (typeof item === "string") return item;
     const byId = item || row.formerSku === undefined ? undefined : found.items.withSku(row.formerSku);
-    if (byId && !sourceOf(byId, source, found)) return formerSkuQuestion(byId);
+    if (byId && !sourceInSameSystem(byId, source, found)) return formerSkuQuestion(byId);
     // For a numeric id, the stored handle includes the title. After a change of title, find the siblings by their old
     // handle.
-    const retitled = item && item === identified && !known ? siblingsOf(item, source, found) : [];
+    const retitled = item && item === identified && !known ? itemsWithSameHandle(item, source, found) : [];
     const product =
       row.product &&
-      (this.#products.get(source.stored.handle) ??
-        this.#product(row.line, source, item ? [item, ...siblings, ...retitled] : siblings, found));
-    const name = item?.name ?? (row.name && this.#newName(row, source, product, found));
-    if (row.isPool && name) this.#pools.set(source.stored.handle, name);
+      (this.#productsByHandle.get(source.stored.handle) ??
+        this.#chooseProductName(row.line, source, item ? [item, ...siblings, ...retitled] : siblings, found));
+    const name = item?.name ?? (row.name && this.#chooseItemName(row, source, product, found));
+    if (row.isPool && name) this.#sharedStockItemByHandle.set(source.stored.handle, name);
     if (item !== undefined) this.#matchedIds.add(item.id);
     if (item !== undefined && row.name !== undefined && !isSameName(name, source.plain.name)) {
       this.#sharedNames.add(nameKey(source.plain.name));
@@ -128,10 +138,10 @@ export class SourceMatcher {
         );
     }
     const system = item && found.sources.get(item.id)?.system;
-    const isForeign = ![undefined, tableSystem, source.stored.system].includes(system);
+    const isForeign = ![undefined, genericTableSystem, source.stored.system].includes(system);
     // If a file lists a variant without its product's row, the variant keeps the product's handle that is already
     // stored.
-    const keepsSource = known || isForeign || (identified && !row.product && productOf(item));
+    const keepsSource = known || isForeign || (identified && !row.product && productNameOf(item));
     return {
       row: {
         ...this.#withoutTakenSku(row, item, found),
@@ -147,7 +157,7 @@ export class SourceMatcher {
   /** Returns the deferred rows. Call this after the file's last row, and match them again. */
   takeDeferred(): readonly ItemFileRow[] {
     this.#mayDefer = false;
-    const rows = [...this.#claims.values(), this.#newVariants].flat();
+    const rows = [...this.#deferredRowsByItem.values(), this.#deferredVariants].flat();
     return [...rows.filter((row) => row.isPool), ...rows.filter((row) => !row.isPool)];
   }
 
@@ -155,24 +165,24 @@ export class SourceMatcher {
    * Returns the edits for variants that the file omits but whose product it renames. A new title renames the whole
    * product.
    */
-  omittedVariants(): readonly Match[] {
+  editsOfOmittedVariants(): readonly SourceMatch[] {
     return [...this.#renamedVariants].flatMap(([id, match]) => (this.#matchedIds.has(id) ? [] : match));
   }
 
   /**
    * Finds an item that was imported with the row's id but another title. It may be an unrelated item of another shop.
    */
-  #byId(row: ItemFileRow, source: RowSource, found: Candidates): MatchOutcome {
+  #matchById(row: ItemFileRow, source: RowSource, found: CandidateItems): MatchOutcome {
     const { id, plain } = source;
     if (id === undefined) return undefined;
     const items = (found.byVariant.get(id.variant) ?? []).filter((item) => {
-      const before = sourceOf(item, source, found);
+      const before = sourceInSameSystem(item, source, found);
       return before && !this.#file.sources?.has(before) && (id.isUnique || !hasOtherSku(item, row));
     });
     if (id.isUnique) return items[0];
     if (row.sku !== undefined && found.items.withSku(row.sku))
       return items.find(({ sku }) => sku === row.sku);
-    const [similar, other] = items.filter((item) => isCorrection(row, source, item));
+    const [similar, other] = items.filter((item) => hasSameOrCorrectedTitle(row, source, item));
     if (similar !== undefined && other === undefined) return similar;
     const item = similar ?? items.find((one) => !isRetired(one));
     return (
@@ -181,24 +191,24 @@ export class SourceMatcher {
     );
   }
 
-  #bySku(row: ItemFileRow, source: RowSource, found: Candidates): MatchOutcome {
+  #matchBySku(row: ItemFileRow, source: RowSource, found: CandidateItems): MatchOutcome {
     const { sku } = row;
-    if (sku === undefined || isSpoiledCode(sku) || this.#file.sources?.isRepeated(sku)) return undefined;
+    if (sku === undefined || isCorruptedCode(sku) || this.#file.sources?.isSkuShared(sku)) return undefined;
     const item = found.items.withSku(sku);
-    const before = item && sourceOf(item, source, found);
+    const before = item && sourceInSameSystem(item, source, found);
     if (item === undefined || before === undefined) return item;
     if (this.#file.sources?.has(before)) return undefined;
     const { plain, stored, handle } = source;
-    const keepsTitle = isSameName(item.name, plain.name) || isSameName(productOf(item), plain.product);
+    const keepsTitle = isSameName(item.name, plain.name) || isSameName(productNameOf(item), plain.product);
     if (handle === undefined || before.handle === stored.handle || keepsTitle) return item;
-    if (this.#file.shop?.hasNoIds && isCorrection(row, source, item)) return item;
+    if (this.#file.shop?.hasNoIds && hasSameOrCorrectedTitle(row, source, item)) return item;
     return `The sku ${quoted(sku)} belongs to ${quoted(item.name)}, which has another handle and another title. If the row is about that item, rename the item to ${quoted(plain.name)} first. Otherwise change or empty the row's sku.`;
   }
 
-  #unclaimed(name: string, source: RowSource, found: Candidates): ItemRow | undefined {
-    const item = found.items.named(name);
+  #findUnmatchedItemNamed(name: string, source: RowSource, found: CandidateItems): ItemRow | undefined {
+    const item = found.items.withName(name);
     if (item === undefined || this.#matchedIds.has(item.id)) return undefined;
-    const before = sourceOf(item, source, found);
+    const before = sourceInSameSystem(item, source, found);
     if (before === undefined) return item;
     // The format has no ids, and this item has the row's name but another handle. So it was renamed in the market too.
     if (this.#file.shop?.hasNoIds && before.handle !== source.stored.handle)
@@ -208,15 +218,16 @@ export class SourceMatcher {
     return source.handle === undefined && isRelated && !this.#file.sources?.has(before) ? item : undefined;
   }
 
-  #defer(row: ItemFileRow, source: RowSource, found: Candidates): boolean {
+  #tryDefer(row: ItemFileRow, source: RowSource, found: CandidateItems): boolean {
     const { name, product } = source.plain;
-    const item = this.#unclaimed(name, source, found);
+    const item = this.#findUnmatchedItemNamed(name, source, found);
     const variants = product === undefined ? [] : found.byProduct.get(nameKey(product));
     if (item !== undefined) {
-      const claims = this.#claims.get(item.id) ?? [];
+      const claims = this.#deferredRowsByItem.get(item.id) ?? [];
       claims.push(row);
-      this.#claims.set(item.id, claims);
-    } else if (variants?.some((variant) => !sourceOf(variant, source, found))) this.#newVariants.push(row);
+      this.#deferredRowsByItem.set(item.id, claims);
+    } else if (variants?.some((variant) => !sourceInSameSystem(variant, source, found)))
+      this.#deferredVariants.push(row);
     else return false;
     return true;
   }
@@ -225,11 +236,11 @@ export class SourceMatcher {
    * Matches a row to the item with its name. If several rows have that name, or the handle (such as `mug-2`) suggests a
    * second product with the same title, the price must agree too.
    */
-  #byName(row: ItemFileRow, source: RowSource, found: Candidates): MatchOutcome {
+  #matchByName(row: ItemFileRow, source: RowSource, found: CandidateItems): MatchOutcome {
     const { plain, coded, handle = "" } = source;
-    const item = this.#unclaimed(plain.name, source, found);
+    const item = this.#findUnmatchedItemNamed(plain.name, source, found);
     if (item === undefined) return undefined;
-    const claims = this.#claims.get(item.id) ?? [row];
+    const claims = this.#deferredRowsByItem.get(item.id) ?? [row];
     const suffix = /-(\d{1,2}|copy)$/.exec(handle)?.[1];
     const isCopy = suffix !== undefined && !nameKey(plain.product ?? plain.name).includes(suffix);
     if (claims.length === 1 && (!isCopy || this.#sharedNames.has(nameKey(plain.name)))) return item;
@@ -245,11 +256,15 @@ export class SourceMatcher {
    * Returns a question for the user if a new row may duplicate an existing variant that the file omits. A variant whose
    * option was renamed looks like a new one, and its units would count twice.
    */
-  #variantQuestion(row: ItemFileRow, siblings: readonly ItemRow[], found: Candidates): string | undefined {
+  #variantQuestion(
+    row: ItemFileRow,
+    siblings: readonly ItemRow[],
+    found: CandidateItems,
+  ): string | undefined {
     if (row.priceMinor === undefined) return undefined;
     const whole =
       row.product === undefined
-        ? siblings.find((item) => productOf(item) && !isRetired(item) && !this.#isInFile(item, found))
+        ? siblings.find((item) => productNameOf(item) && !isRetired(item) && !this.#isInFile(item, found))
         : undefined;
     if (whole !== undefined)
       return `The row is a product, and the file lacks its variant ${quoted(whole.name)}, so units may count twice. Add the rows of its variants, or delete this row. If it no longer has variants, retire them.`;
@@ -263,7 +278,7 @@ export class SourceMatcher {
     );
   }
 
-  #isInFile(item: ItemRow, found: Candidates): boolean {
+  #isInFile(item: ItemRow, found: CandidateItems): boolean {
     const source = found.sources.get(item.id);
     return source !== undefined && this.#file.sources?.has(source) === true;
   }
@@ -272,24 +287,29 @@ export class SourceMatcher {
    * Chooses the product name for a handle. Two handles never get the same product, because they would then share its
    * purchase limits and its sale.
    */
-  #product(line: number, source: RowSource, variants: readonly ItemRow[], found: Candidates): string {
+  #chooseProductName(
+    line: number,
+    source: RowSource,
+    variants: readonly ItemRow[],
+    found: CandidateItems,
+  ): string {
     const [plain = "", coded = ""] = [source.plain.product, source.coded.product];
-    const current = variants.map(productOf).find((name) => name !== undefined);
+    const current = variants.map(productNameOf).find((name) => name !== undefined);
     const isOfOther =
       !isSameName(current, plain) &&
       found.byProduct
         .get(nameKey(plain))
-        ?.some((item) => !variants.includes(item) && sourceOf(item, source, found));
+        ?.some((item) => !variants.includes(item) && sourceInSameSystem(item, source, found));
     const isCoded =
       isOfOther || this.#takenProducts.has(nameKey(plain)) || found.byProduct.has(nameKey(coded));
     const product = isCoded ? coded : plain;
-    this.#products.set(source.stored.handle, product);
+    this.#productsByHandle.set(source.stored.handle, product);
     this.#takenProducts.add(nameKey(product));
     if (current !== undefined && !isSameName(current, product))
-      for (const item of variants.filter((one) => productOf(one) === current)) {
-        const before = sourceOf(item, source, found);
+      for (const item of variants.filter((one) => productNameOf(one) === current)) {
+        const before = sourceInSameSystem(item, source, found);
         const moved = before && { ...before, handle: source.stored.handle };
-        const isFree = moved && !withSource(moved, found);
+        const isFree = moved && !findItemBySource(moved, found);
         this.#renamedVariants.set(item.id, {
           row: { line, product },
           item,
@@ -299,14 +319,14 @@ export class SourceMatcher {
     return product;
   }
 
-  #newName(
+  #chooseItemName(
     row: ItemFileRow,
     { plain, coded }: RowSource,
     product: string | undefined,
-    found: Candidates,
+    found: CandidateItems,
   ): string {
     const isFree = (name: string): boolean =>
-      !found.items.named(name) && !this.#addedNames.has(nameKey(name));
+      !found.items.withName(name) && !this.#addedNames.has(nameKey(name));
     const mayBePlain =
       !/^\d+$/.test(plain.name) &&
       (product && row.coded?.product ? product === plain.product : isSameName(row.name, plain.name));
@@ -322,7 +342,7 @@ export class SourceMatcher {
    * Removes the row's sku if another item already has it. Shop systems allow one sku for several items, but Bazaar does
    * not.
    */
-  #withoutTakenSku(row: ItemFileRow, item: ItemRow | undefined, found: Candidates): ItemFileRow {
+  #withoutTakenSku(row: ItemFileRow, item: ItemRow | undefined, found: CandidateItems): ItemFileRow {
     const { sku, ...others } = row;
     if (sku === undefined || item?.sku !== undefined || !found.items.withSku(sku)) return row;
     this.#file.notes.add(row.line, "Another item has this sku, so this item gets none.");

@@ -12,10 +12,10 @@ const neighboursCompared = 4;
  * Whether a word is a number, a clothing size or at most three letters long. In such a word, one different character
  * usually means a different item rather than a typo.
  */
-const isCode = (word: string): boolean => word.length < 4 || /^\d|^x+[sl]$/.test(word);
+const isCodeLikeWord = (word: string): boolean => word.length < 4 || /^\d|^x+[sl]$/.test(word);
 
 /** Splits a title into words and numbers, without case, accents and punctuation. */
-const wordsOf = (title: string): readonly string[] =>
+const splitIntoWords = (title: string): readonly string[] =>
   title
     .normalize("NFKD")
     .replace(/[\u0300-\u036f]/g, "")
@@ -28,7 +28,7 @@ function isTypo(a: string, b: string): boolean {
   while (at < a.length && a[at] === b[at]) at++;
   const endsAlike = (i: number, k: number): boolean => a.slice(at + i) === b.slice(at + k);
   if (a[at] === b[at + 1] && a[at + 1] === b[at] && endsAlike(2, 2)) return true;
-  return !(isCode(a) && isCode(b)) && (endsAlike(1, 1) || endsAlike(1, 0) || endsAlike(0, 1));
+  return !(isCodeLikeWord(a) && isCodeLikeWord(b)) && (endsAlike(1, 1) || endsAlike(1, 0) || endsAlike(0, 1));
 }
 
 interface Spelling {
@@ -39,8 +39,8 @@ interface Spelling {
   readonly backward: string;
 }
 
-function spellingOf(title: string): Spelling {
-  const words = wordsOf(title);
+function analyzeSpelling(title: string): Spelling {
+  const words = splitIntoWords(title);
   const numbers = `${words.filter((word) => /^\d/.test(word)).join()} `;
   const letters = words.join("");
   return {
@@ -59,13 +59,14 @@ function isRespelling(a: Spelling, b: Spelling): boolean {
 }
 
 /** Whether one title may be a correction of the other's spelling. */
-export const isSimilar = (a: string, b: string): boolean => isRespelling(spellingOf(a), spellingOf(b));
+export const isSimilarSpelling = (a: string, b: string): boolean =>
+  isRespelling(analyzeSpelling(a), analyzeSpelling(b));
 
 /** Matches text in which one character distinguishes goods: `AB` and `BA`, `VII` and `VIII`, `A+` and `A`, and ideographs. */
 const distinguishingMarks =
   /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Script=Hangul}]/gu;
 
-const marksOf = (title: string): string =>
+const findDistinguishingMarks = (title: string): string =>
   `${title.normalize("NFKC").toUpperCase().match(distinguishingMarks)}`;
 
 /**
@@ -73,19 +74,20 @@ const marksOf = (title: string): string =>
  * typo.
  */
 export const differInMarks = (a: string, b: string): boolean =>
-  wordsOf(a).length === wordsOf(b).length && marksOf(a) !== marksOf(b);
+  splitIntoWords(a).length === splitIntoWords(b).length &&
+  findDistinguishingMarks(a) !== findDistinguishingMarks(b);
 
 /**
  * Indexes distinct titles. Returns a function that finds a differently spelt version of a title, never the title
  * itself.
  */
-export function spellingIndex(titles: Iterable<string>): (title: string) => string | undefined {
-  const spellings = Array.from(titles, spellingOf);
+export function buildSpellingIndex(titles: Iterable<string>): (title: string) => string | undefined {
+  const spellings = Array.from(titles, analyzeSpelling);
   const orders = (["forward", "backward"] as const).map(
     (key) => [key, spellings.toSorted((a, b) => (a[key] < b[key] ? -1 : 1))] as const,
   );
   return (title) => {
-    const wanted = spellingOf(title);
+    const wanted = analyzeSpelling(title);
     return orders
       .flatMap(([key, sorted]) => {
         const at = firstIndexWhere(0, sorted.length, (i) => (sorted[i]?.[key] ?? "") >= wanted[key]);

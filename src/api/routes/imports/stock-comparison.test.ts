@@ -1,10 +1,16 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { exportOf, importSuccessfully, refusal, setStock, warningsOf } from "./import.test-support.ts";
+import {
+  exportItemsText,
+  importErrorMessage,
+  importSuccessfully,
+  importWarnings,
+  setStockQuery,
+} from "./import.test-support.ts";
 
 /** Starts a market with ten mugs on the shelf, of which three are held, or sold but not yet shipped. */
-async function shelf(t: TestContext, heading = "quantity", path = "/orders") {
+async function startMarketWithMugs(t: TestContext, heading = "quantity", path = "/orders") {
   const world = await worldFor(t);
   await importSuccessfully(
     world,
@@ -12,14 +18,14 @@ async function shelf(t: TestContext, heading = "quantity", path = "/orders") {
   );
   await world.post(path, { lines: [{ name: "Mug", quantity: 3 }] });
   const count = async (file: string, query = ""): Promise<unknown> => {
-    await importSuccessfully(world, file, setStock + query);
+    await importSuccessfully(world, file, setStockQuery + query);
     return (await world.get("/stocks/Mug")).body.data.quantity;
   };
-  return { world, count, sheet: (await exportOf(world)).replace(/,[^,]*\r\n/g, "\n") };
+  return { world, count, sheet: (await exportItemsText(world)).replace(/,[^,]*\r\n/g, "\n") };
 }
 
 test("importing a correct stock count changes nothing, whether its heading means available units or units on hand", async (t) => {
-  const { world, count, sheet } = await shelf(t);
+  const { world, count, sheet } = await startMarketWithMugs(t);
   for (const heading of ["Available", "Qty available", "Stock disponible", "available @ default"])
     assert.equal(await count(`sku,${heading}\nM,7`), 7, heading);
   for (const heading of [
@@ -33,8 +39,11 @@ test("importing a correct stock count changes nothing, whether its heading means
   ])
     assert.equal(await count(`sku,${heading}\nM,10`), 7, heading);
   assert.equal(await count(sheet, "&column=quantity=on hand read-only"), 7);
-  assert.match(await warningsOf(world, "sku,stock\nM,7", setStock), /read as the units on hand/);
-  assert.match(await warningsOf(world, "sku,available\nM,7", setStock), /read as what can be bought/);
+  assert.match(await importWarnings(world, "sku,stock\nM,7", setStockQuery), /read as the units on hand/);
+  assert.match(
+    await importWarnings(world, "sku,available\nM,7", setStockQuery),
+    /read as what can be bought/,
+  );
 });
 
 for (const [heading, path] of [
@@ -43,39 +52,45 @@ for (const [heading, path] of [
   ["quantity", "/holds"],
 ] as const)
   test(`a stocktake typed into an export is refused if it may put held or sold units back on sale (${heading}, ${path})`, async (t) => {
-    const { world, count, sheet } = await shelf(t, heading, path);
+    const { world, count, sheet } = await startMarketWithMugs(t, heading, path);
     const counted = (units: number): string => sheet.replace(/^(Mug,.*?),7,/m, `$1,${units},`);
     assert.equal(await count(sheet), 7);
-    assert.match(await refusal(world, counted(10), setStock), /3 units are held or sold.* by "on hand"/);
+    assert.match(
+      await importErrorMessage(world, counted(10), setStockQuery),
+      /3 units are held or sold.* by "on hand"/,
+    );
     assert.equal(await count(counted(10).replaceAll("quantity", "on hand")), 7);
     assert.equal(await count(counted(6)), 6);
   });
 
 test("a `counted` column is read as the quantity, or ignored with a warning if there is another quantity column", async (t) => {
-  const { world, count } = await shelf(t);
+  const { world, count } = await startMarketWithMugs(t);
   for (const other of ["quantity", "stock"])
     assert.match(
-      await warningsOf(world, `sku,${other},counted\nM,10,9`, setStock),
+      await importWarnings(world, `sku,${other},counted\nM,10,9`, setStockQuery),
       /was read\. Both .* and "counted"/,
     );
   assert.equal(await count("sku,total qty,counted\nM,8,"), 5);
   assert.equal(await count("sku,expected,counted\nM,10,9"), 6);
   for (const cell of ["", "x", "2027-03-01"]) assert.equal(await count(`sku,stock,counted\nM,10,${cell}`), 7);
-  const sheet = (await exportOf(world)).replace("quantity", "counted");
-  assert.match(await refusal(world, sheet, setStock), /Delete the column "as exported"/);
+  const sheet = (await exportItemsText(world)).replace("quantity", "counted");
+  assert.match(await importErrorMessage(world, sheet, setStockQuery), /Delete the column "as exported"/);
 });
 
 test("a shelf count typed into an export is refused with `setStock`, because it would put sold but unshipped units back on sale", async (t) => {
-  const { world } = await shelf(t);
-  const counted = (await exportOf(world)).replace(/^(Mug,.*?),7,/m, "$1,10,");
-  assert.match(await refusal(world, counted, setStock), /3 units are sold.* without --set-stock/);
-  assert.match(await warningsOf(world, counted), /must leave out the committed units/);
+  const { world } = await startMarketWithMugs(t);
+  const counted = (await exportItemsText(world)).replace(/^(Mug,.*?),7,/m, "$1,10,");
+  assert.match(
+    await importErrorMessage(world, counted, setStockQuery),
+    /3 units are sold.* without --set-stock/,
+  );
+  assert.match(await importWarnings(world, counted), /must leave out the committed units/);
 });
 
 test("importing Shopify's inventory deducts sold but unshipped units exactly once, whether or not Shopify also counts them as committed", async (t) => {
-  const { world, count } = await shelf(t, "quantity @ Dock");
+  const { world, count } = await startMarketWithMugs(t, "quantity @ Dock");
   const inventory = "Handle,SKU,Location,Committed,Available,On hand\nmug,M,Mall,1,0,1\nmug,M,Dock,";
   for (const cells of ["3,7,10", "0,10,10", "1,9,10"]) assert.equal(await count(inventory + cells), 7);
   assert.equal(await count("Handle,SKU,Location,Available\nmug,M,Dock,7"), 7);
-  assert.match(await refusal(world, `${inventory}n/a,7,10`), /"n\/a" at "Dock" is not a number/);
+  assert.match(await importErrorMessage(world, `${inventory}n/a,7,10`), /"n\/a" at "Dock" is not a number/);
 });

@@ -3,9 +3,9 @@
 import {
   adjustedUnits,
   defaultLocation,
+  type LocationStock,
   onHand,
   ownQuantity,
-  type Place,
   stockAt,
 } from "../../../market/items/item-stock.ts";
 import { requiresShipping } from "../../../market/items/item-table.ts";
@@ -56,7 +56,7 @@ export interface StockComparison {
 }
 
 /** The row's quantities at all locations, including `default`. */
-export function quantitiesOf({ quantity, stocks = [] }: ItemFileRow): readonly FileStock[] {
+export function rowQuantities({ quantity, stocks = [] }: ItemFileRow): readonly FileStock[] {
   return quantity === undefined ? stocks : [{ location: defaultLocation, quantity }, ...stocks];
 }
 
@@ -68,13 +68,13 @@ const readAsOnHandNote =
 const readAsAvailableNote =
   'The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".';
 
-const quantityTooLarge = "The quantity is too large.";
+const quantityTooLargeMessage = "The quantity is too large.";
 const isTooLarge = ({ quantity }: FileStock): boolean => quantity > requestLimits.stockMax;
 
 /** Returns an error message if a new item's quantities are invalid. */
 export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOptions): string | undefined {
-  const stocks = quantitiesOf(row);
-  if (stocks.some(isTooLarge)) return quantityTooLarge;
+  const stocks = rowQuantities(row);
+  if (stocks.some(isTooLarge)) return quantityTooLargeMessage;
   const sum = stocks.reduce((sum, { location, quantity }) => sum + (aside?.has(location) ? 0 : quantity), 0);
   return sum > maxStock ? stockLimitMessage(sum, maxStock) : undefined;
 }
@@ -88,8 +88,8 @@ export function compareStocks(
   options: StockOptions,
 ): StockComparison | string {
   const { setStock, maxStock, aside } = options;
-  const given = quantitiesOf(row);
-  if (given.some(isTooLarge)) return quantityTooLarge;
+  const given = rowQuantities(row);
+  if (given.some(isTooLarge)) return quantityTooLargeMessage;
   const isCount = setStock && row.exported === undefined && given.length > 0;
   const count = isCount ? countedStocks(row, item, options) : { stocks: given };
   if (typeof count === "string") return count;
@@ -104,8 +104,8 @@ export function compareStocks(
       quoted(item.name) + (location === defaultLocation && !item.places ? "" : ` at ${quoted(location)}`);
     const meaning = options.meaningAt?.(location) ?? "onHand";
     const delta = isCount
-      ? countedChange(row, quantity, meaning, place, about)
-      : editedChange(row, quantity, { ...place, supplied: adjustedUnits(item, location) }, about);
+      ? deltaFromCount(row, quantity, meaning, place, about)
+      : deltaFromEditedExport(row, quantity, { ...place, supplied: adjustedUnits(item, location) }, about);
     if (typeof delta === "string") return delta;
     keptStock ||= delta === undefined;
     if (delta === 0 && row.exported && quantity !== row.exported.stockAt(location).quantity)
@@ -150,7 +150,7 @@ function countedStocks(
   item: ItemRow,
   { listsAllStores, mayHaveTotals }: StockOptions,
 ): { readonly stocks: readonly FileStock[]; readonly note?: string } | string {
-  const stocks = quantitiesOf(row);
+  const stocks = rowQuantities(row);
   const { held, committed = 0 } = stockAt(item);
   const atDefault = onHand(stockAt(item));
   const elsewhere = onHand(item) - atDefault;
@@ -178,11 +178,11 @@ function countedStocks(
 }
 
 /** Returns how many units to add at a location so that its stock matches a counted quantity, or an error message. */
-function countedChange(
+function deltaFromCount(
   row: ItemFileRow,
   quantity: number,
   meaning: QuantityMeaning,
-  place: Place,
+  place: LocationStock,
   about: string,
 ): number | string {
   const { held, committed = 0, location } = place;
@@ -206,10 +206,10 @@ function countedChange(
  * adjusted by exactly that difference, the file was imported before, and the result is 0. Returns `undefined` if the
  * quantity is ignored, and an error message if it is ambiguous.
  */
-function editedChange(
+function deltaFromEditedExport(
   { exported }: ItemFileRow,
   quantity: number,
-  place: Place,
+  place: LocationStock,
   about: string,
 ): number | undefined | string {
   if (exported === undefined) return quantity === place.quantity ? 0 : undefined;
@@ -225,7 +225,7 @@ function editedChange(
  * If an edit removes units at the location `default` and adds units at stores, this expresses it as a move. Unlike
  * stock reductions, moves are not limited in number per import.
  */
-export function asMove(
+export function expressAsMove(
   { delta = 0, stocks = [] }: StockChange,
   aside: ReadonlySet<string>,
 ): { readonly delta?: number; readonly moved?: number } {

@@ -6,7 +6,7 @@
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 
-interface Title {
+interface TitleInFile {
   readonly text: string;
   readonly line: number;
   /** Whether all rows with this spelling add items. */
@@ -19,12 +19,13 @@ export interface StraySpelling {
   readonly usual: string;
 }
 
-const plainKey = (title: string): string => nameKey(title.normalize("NFKC").replace(/[.。]$/, ""));
+const titleKeyWithoutStrayMarks = (title: string): string =>
+  nameKey(title.normalize("NFKC").replace(/[.。]$/, ""));
 
 export class StraySpellings {
   /** Every title in the file, keyed by its `nameKey`. */
-  readonly #titles = new Map<string, Title>();
-  readonly #unusual: Title[] = [];
+  readonly #titles = new Map<string, TitleInFile>();
+  readonly #titlesWithStrayMarks: TitleInFile[] = [];
 
   add({ line, name, sku, variant, product = variant?.name }: ItemFileRow, isNew: boolean): void {
     // Different skus prove that two items differ, but not that their products differ.
@@ -33,7 +34,8 @@ export class StraySpellings {
     const key = nameKey(text);
     const title = this.#titles.get(key) ?? { text, line, isNew };
     title.isNew &&= isNew;
-    if (!this.#titles.has(key) && plainKey(text) !== key) this.#unusual.push(title);
+    if (!this.#titles.has(key) && titleKeyWithoutStrayMarks(text) !== key)
+      this.#titlesWithStrayMarks.push(title);
     this.#titles.set(key, title);
   }
 
@@ -41,9 +43,9 @@ export class StraySpellings {
    * Returns each stray spelling with the usual one. A spelling that the market already has never counts as the stray
    * one.
    */
-  found(): readonly StraySpelling[] {
-    return this.#unusual.flatMap((title) => {
-      const plain = this.#titles.get(plainKey(title.text));
+  findStrays(): readonly StraySpelling[] {
+    return this.#titlesWithStrayMarks.flatMap((title) => {
+      const plain = this.#titles.get(titleKeyWithoutStrayMarks(title.text));
       if (plain === undefined) return [];
       const [stray, usual] = title.isNew ? [title, plain] : [plain, title];
       return stray.isNew ? { line: stray.line, stray: stray.text, usual: usual.text } : [];

@@ -13,12 +13,12 @@ import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow, TableVariant } from "../../spreadsheets/columns/item-row.ts";
 import { sourceKey } from "../../spreadsheets/file-sources.ts";
-import { withCode } from "../../spreadsheets/item-names.ts";
-import { optionDigests, storedOptions, tableSystem } from "../../spreadsheets/table-variant.ts";
-import { ItemFamily, type Relatives } from "./item-family.ts";
-import { hasOtherSku, isSameName, productOf } from "./item-likeness.ts";
+import { appendCodeToName } from "../../spreadsheets/item-names.ts";
+import { genericTableSystem, optionDigests, storedOptionDigests } from "../../spreadsheets/table-variant.ts";
+import { ItemFamily, type ItemsByOptionsMatch } from "./item-family.ts";
+import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
 import { quoted } from "./quoted.ts";
-import type { Candidates } from "./source-lookup.ts";
+import type { CandidateItems } from "./source-lookup.ts";
 
 export interface TableMatch {
   /** The row, with the name of its matched item if there is one. */
@@ -31,39 +31,39 @@ export interface TableMatch {
   readonly note?: string | undefined;
 }
 
-interface Search {
+interface VariantSearch {
   readonly row: ItemFileRow;
   readonly variant: TableVariant;
-  readonly found: Candidates;
+  readonly found: CandidateItems;
   /** The item name and product name that the row would get as a variant, and that product's variants in the market. */
   readonly names: TableVariant["plain"];
   readonly variants: readonly ItemRow[];
   /** The product's variants, and the items without a product that came from rows of the same name. */
   readonly family: ReadonlySet<ItemRow>;
-  readonly relatives: Relatives;
+  readonly relatives: ItemsByOptionsMatch;
 }
 
-const unknownOptions =
+const unknownOptionsNote =
   "The row is applied to the item of its name, whose size or other options were not known. If it is another variant, give it another name.";
 
 export class TableMatcher {
   readonly #matchedIds = new Set<number>();
   readonly #addedSources = new Set<string>();
-  readonly #options = new WeakMap<ItemRow, readonly Pair[]>();
-  readonly #families = new WeakMap<Candidates, Map<string, ItemFamily>>();
+  readonly #optionsByItem = new WeakMap<ItemRow, readonly Pair[]>();
+  readonly #families = new WeakMap<CandidateItems, Map<string, ItemFamily>>();
 
   /**
    * Matches a row to an item. Returns a question for the user if that is ambiguous, and `undefined` if the row
    * describes a product.
    */
-  match(row: ItemFileRow, variant: TableVariant, found: Candidates): TableMatch | string | undefined {
-    const search = this.#search(row, variant, found);
+  match(row: ItemFileRow, variant: TableVariant, found: CandidateItems): TableMatch | string | undefined {
+    const search = this.#prepareSearch(row, variant, found);
     const { variants, relatives, names } = search;
     const bySku = row.sku === undefined ? undefined : found.items.withSku(row.sku);
-    const item = bySku ?? this.#byOptions(search) ?? findByName(search);
+    const item = bySku ?? this.#matchByOptions(search) ?? findByName(search);
     if (variant.beside?.isProduct && !(item && variants.length > 0 && !variants.includes(item)))
       return undefined;
-    if (item === undefined) return this.#added(search);
+    if (item === undefined) return this.#planNewItem(search);
     if (row.isPool && variants.length > 0 && !isRetired(item))
       return `The row is ambiguous: it may describe the item ${quoted(item.name)}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
     this.#matchedIds.add(item.id);
@@ -71,9 +71,9 @@ export class TableMatcher {
     // product.
     if (
       bySku &&
-      !productOf(item) &&
+      !productNameOf(item) &&
       !search.family.has(item) &&
-      isSameName(item.name, withCode(variant.name, row.sku ?? ""))
+      isSameName(item.name, appendCodeToName(variant.name, row.sku ?? ""))
     ) {
       const { product: _product, options: _options, ...others } = row;
       return { row: { ...others, name: item.name } };
@@ -81,12 +81,13 @@ export class TableMatcher {
     const isRelative = search.family.has(item);
     const isKnown =
       isRelative || [variant.name, names.name, row.coded?.name].some((name) => isSameName(name, item.name));
-    const product = row.product && ((isRelative && productOf(item)) || productFor(search));
+    const product = row.product && ((isRelative && productNameOf(item)) || productNameForRow(search));
     // A row that lists only some of the item's options must not remove its other options.
     const hasFewer = relatives.fewer?.includes(item);
     const options = hasFewer ? item.links?.product?.options : undefined;
-    const system = found.sources.get(item.id)?.system ?? tableSystem;
-    const needsSource = isKnown && !hasFewer && !product && !productOf(item) && system === tableSystem;
+    const system = found.sources.get(item.id)?.system ?? genericTableSystem;
+    const needsSource =
+      isKnown && !hasFewer && !product && !productNameOf(item) && system === genericTableSystem;
     const isGuess =
       !bySku && !isRelative && variant.options.length > 0 && isSameName(item.name, variant.name);
     return {
@@ -95,12 +96,12 @@ export class TableMatcher {
         ...(isKnown && { name: item.name }),
         ...(product && { product, ...(options && { options }) }),
       },
-      source: needsSource ? this.#freeSource(search) : undefined,
-      note: isGuess ? unknownOptions : undefined,
+      source: needsSource ? this.#reserveSource(search) : undefined,
+      note: isGuess ? unknownOptionsNote : undefined,
     };
   }
 
-  #search(row: ItemFileRow, variant: TableVariant, found: Candidates): Search {
+  #prepareSearch(row: ItemFileRow, variant: TableVariant, found: CandidateItems): VariantSearch {
     const { plain, coded, stored } = variant;
     const variantsOf = ({ product }: typeof plain) =>
       (product && found.byProduct.get(nameKey(product))) || [];
@@ -110,29 +111,32 @@ export class TableMatcher {
     const families = this.#families.get(found) ?? new Map<string, ItemFamily>();
     const key = `${stored.handle} ${names.product}`;
     const family =
-      families.get(key) ?? new ItemFamily([...variants, ...singles], (item) => this.#optionsOf(item, found));
+      families.get(key) ??
+      new ItemFamily([...variants, ...singles], (item) => this.#itemOptions(item, found));
     this.#families.set(found, families.set(key, family));
-    const relatives = family.relatives(storedOptions(stored));
+    const relatives = family.findCompatibleItems(storedOptionDigests(stored));
     return { row, variant, found, names, variants, family: family.items, relatives };
   }
 
-  #optionsOf(item: ItemRow, { sources }: Candidates): readonly Pair[] {
+  #itemOptions(item: ItemRow, { sources }: CandidateItems): readonly Pair[] {
     const [source, given = []] = [sources.get(item.id), item.links?.product?.options];
     const options =
-      this.#options.get(item) ??
-      (given.length === 0 && source?.system === tableSystem ? storedOptions(source) : optionDigests(given));
-    this.#options.set(item, options);
+      this.#optionsByItem.get(item) ??
+      (given.length === 0 && source?.system === genericTableSystem
+        ? storedOptionDigests(source)
+        : optionDigests(given));
+    this.#optionsByItem.set(item, options);
     return options;
   }
 
-  #byOptions({
+  #matchByOptions({
     row,
     variant,
     found,
     names,
     relatives: { same = [], fewer = [] },
-  }: Search): ItemRow | undefined {
-    const coded = row.coded && found.items.named(row.coded.name);
+  }: VariantSearch): ItemRow | undefined {
+    const coded = row.coded && found.items.withName(row.coded.name);
     if (coded !== undefined) return coded;
     // Several rows have this name and these options, so a code was appended to this row's name to make it unique.
     if (![variant.name, variant.plain.name].some((name) => isSameName(name, row.name)))
@@ -142,11 +146,11 @@ export class TableMatcher {
     return other === undefined ? item : same.find(({ name }) => isSameName(name, names.name));
   }
 
-  #added(search: Search): TableMatch | string {
+  #planNewItem(search: VariantSearch): TableMatch | string {
     const { row, variant, found, names, variants, family, relatives } = search;
     const { options, beside } = variant;
     const { same = [], fewer = [], unclear = [] } = relatives;
-    const base = found.items.named(variant.name);
+    const base = found.items.withName(variant.name);
     const rivals = [...same, ...fewer, ...unclear].filter((item) => !hasOtherSku(item, row));
     const joins = options.length > 0 && !row.product && family.size > 0 && same.length === 0;
     if (base && !family.has(base) && (row.product || joins || base.sku === undefined)) rivals.push(base);
@@ -155,13 +159,13 @@ export class TableMatcher {
       return { row: { ...row, ...names, options }, rivals, note };
     }
     if (row.product) return { row: names === variant.coded ? { ...row, ...names } : row, rivals };
-    const isTaken = found.items.named(row.name ?? "") !== undefined;
+    const isTaken = found.items.withName(row.name ?? "") !== undefined;
     const mayBeProduct = variants.length > 0 && (!row.sku || (beside?.variants ?? 0) < variants.length);
     if ((options.length === 0 && mayBeProduct) || (isTaken && !row.sku))
       return `The market has ${quoted(variant.name)} in variants with options such as a size, and the row does not say which variant it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
     return {
-      row: isTaken ? { ...row, name: withCode(variant.name, row.sku ?? "") } : row,
-      source: isSameName(row.name, variant.name) ? this.#freeSource(search) : undefined,
+      row: isTaken ? { ...row, name: appendCodeToName(variant.name, row.sku ?? "") } : row,
+      source: isSameName(row.name, variant.name) ? this.#reserveSource(search) : undefined,
       rivals,
       note:
         beside &&
@@ -170,7 +174,7 @@ export class TableMatcher {
   }
 
   /** Reserves and returns the row's source record, unless another item already has it. */
-  #freeSource({ variant: { stored }, found }: Search): ItemSource | undefined {
+  #reserveSource({ variant: { stored }, found }: VariantSearch): ItemSource | undefined {
     const isStored = found.byHandle
       .get(stored.handle)
       ?.some(({ id }) => found.sources.get(id)?.variant === stored.variant);
@@ -180,16 +184,16 @@ export class TableMatcher {
   }
 }
 
-const productFor = ({ row, variant, names }: Search): string | undefined =>
+const productNameForRow = ({ row, variant, names }: VariantSearch): string | undefined =>
   names === variant.coded ? names.product : row.product;
 
 /**
  * Finds a row's item by name. This catches items whose options were never stored, or whose product has been renamed.
  */
-function findByName({ row, variant, found, names, family }: Search): ItemRow | undefined {
+function findByName({ row, variant, found, names, family }: VariantSearch): ItemRow | undefined {
   if (!isSameName(row.name, variant.name))
-    return found.items.named(names === variant.coded ? names.name : (row.name ?? ""));
+    return found.items.withName(names === variant.coded ? names.name : (row.name ?? ""));
   const item =
-    found.items.named(names.name) ?? (family.size === 0 ? found.items.named(variant.name) : undefined);
+    found.items.withName(names.name) ?? (family.size === 0 ? found.items.withName(variant.name) : undefined);
   return item && !family.has(item) ? item : undefined;
 }

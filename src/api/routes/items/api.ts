@@ -6,18 +6,18 @@ import { referenceText } from "../../../market/items/item-reference.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { allowOperators, audienceOf, visitors } from "../../http/request/caller.ts";
-import { respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
+import { allowOperators, allowVisitors, callerAudience } from "../../http/request/caller.ts";
+import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
 import { itemNotFound } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
-import { mediaTypes, route } from "../../http/route.ts";
+import { replySchemasByMediaType, route } from "../../http/route.ts";
 import { oneOfWords, text } from "../../http/schemas/fields.ts";
 import { describe, optional, readValue } from "../../http/schemas/reader.ts";
 import { boolean, data, page, string } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits, freshnessParameters, parameter, parseDigits } from "../../http/schemas/url.ts";
 import { exportItems } from "./export-items.ts";
-import { changeBody, itemBody } from "./item-body.ts";
+import { itemBody, itemChangeBody } from "./item-body.ts";
 import { addItem, changeItem } from "./item-changes.ts";
 import { itemFilters, listItems } from "./item-lists.ts";
 import { itemRefusals } from "./refusals.ts";
@@ -54,49 +54,54 @@ function lookUpItem({
     consistency,
     show({ position, rows: [row] }, headers) {
       if (row === undefined)
-        respondProblem(http, itemNotFound(referenceText(item)), withPosition(headers, position));
+        respondProblem(http, itemNotFound(referenceText(item)), addPositionHeader(headers, position));
       else
         respondData(
           http,
-          context.renderer.for(audienceOf(http.caller)).item(row),
-          withPosition(headers, row.changed),
+          context.renderer.for(callerAudience(http.caller)).item(row),
+          addPositionHeader(headers, row.changed),
         );
     },
   });
 }
 
-const counter = {
+const itemChangeCounter = {
   name: "bazaar_item_changes_total",
   help: "Answered additions and changes of items by outcome.",
 } as const;
 
-const listRoute = route("GET /{items}", {
+const listItemsRoute = route("GET /{items}", {
   summary: "List items, ascending by id.",
-  allow: visitors,
+  allow: allowVisitors,
   query: { ...itemFilters, ...freshnessParameters },
   reply: page(itemReply),
   handle: listItems,
 });
 
-const decimalMark = parameter(
+const decimalMarkParameter = parameter(
   "For an export: what separates the decimals of prices.",
   oneOfWords("comma", "point"),
 );
 
 export const api = featureApi({
   routes: [
-    withExport(listRoute, { decimal: decimalMark }, exportItems, allowOperators("read", "stock")),
+    withExport(
+      listItemsRoute,
+      { decimal: decimalMarkParameter },
+      exportItems,
+      allowOperators("read", "stock"),
+    ),
     route("POST /{items}", {
       summary: "Add an item.",
       allow: allowOperators("stock"),
-      unreadBody: mediaTypes(itemBody),
+      unreadBody: replySchemasByMediaType(itemBody),
       reply: data(itemReply),
-      changes: { commands: ["add-item"], counter },
+      changes: { commands: ["add-item"], counter: itemChangeCounter },
       handle: addItem,
     }),
     route("GET /{items}/:name", {
       summary: "Look an item up by its name, or by its id if it is all digits.",
-      allow: visitors,
+      allow: allowVisitors,
       parameter: itemInPath,
       query: freshnessParameters,
       reply: data(itemReply),
@@ -108,9 +113,9 @@ export const api = featureApi({
         "Change an item: its price, texts, terms, product or uses, or its stock at a location by so many units more or, if negative, fewer.",
       allow: allowOperators("stock"),
       parameter: itemInPath,
-      unreadBody: mediaTypes(changeBody),
+      unreadBody: replySchemasByMediaType(itemChangeBody),
       reply: data(itemReply),
-      changes: { commands: ["change-item", "edit-item"], counter },
+      changes: { commands: ["change-item", "edit-item"], counter: itemChangeCounter },
       handle: changeItem,
     }),
   ],

@@ -1,42 +1,45 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-const past = "2025-01-01T00:00:00.000Z";
-const future = "2026-01-01T00:01:00.000Z";
-const forAnn = (units: Record<string, number>) => ({ ...linesOf(units), customer: "ann" });
+const pastTime = "2025-01-01T00:00:00.000Z";
+const futureTime = "2026-01-01T00:01:00.000Z";
+const orderForAnn = (units: Record<string, number>) => ({ ...bodyWithLines(units), customer: "ann" });
 
-async function labelOf(t: TestContext, terms: object = {}) {
+async function startShopWithBundles(t: TestContext, terms: object = {}) {
   const shop = await shopFor(t);
   await shop.add("LP", { quantity: 50, maxPerCustomer: 2, coversBundles: true, ...terms });
   await shop.add("Bundle", { uses: [{ name: "LP" }, { name: "FishCo" }] });
   await shop.add("Pair", { uses: [{ name: "LP", units: 2 }] });
   const left = async (): Promise<number> =>
-    (await shop.refused("customer-limit", "POST /orders", forAnn({ LP: 9 }))).available;
+    (await shop.refused("customer-limit", "POST /orders", orderForAnn({ LP: 9 }))).available;
   return { ...shop, left };
 }
 
 test("if an item has coversBundles, buying it inside bundles cannot bypass its purchase limit or its sale date", async (t) => {
-  const { ok, refused, world } = await labelOf(t, { availableFrom: future });
-  assert.partialDeepStrictEqual(await ok("GET /stocks/Pair"), { maxPerCustomer: 1, availableFrom: future });
-  await refused("not-on-sale", "POST /orders", forAnn({ Bundle: 1 }));
+  const { ok, refused, world } = await startShopWithBundles(t, { availableFrom: futureTime });
+  assert.partialDeepStrictEqual(await ok("GET /stocks/Pair"), {
+    maxPerCustomer: 1,
+    availableFrom: futureTime,
+  });
+  await refused("not-on-sale", "POST /orders", orderForAnn({ Bundle: 1 }));
   world.market.tick(61);
-  const refusal = await refused("customer-limit", "POST /orders", forAnn({ Bundle: 10 }));
+  const refusal = await refused("customer-limit", "POST /orders", orderForAnn({ Bundle: 10 }));
   assert.partialDeepStrictEqual(refusal, { name: "LP", requested: 10, available: 2 });
-  await refused("customer-limit", "POST /holds", forAnn({ LP: 1, Pair: 1 }));
-  await refused("customer-required", "POST /orders", linesOf({ Bundle: 1 }));
-  assert.doesNotMatch(JSON.stringify(await ok("POST /orders", forAnn({ Bundle: 1, LP: 1 }))), /covered/);
+  await refused("customer-limit", "POST /holds", orderForAnn({ LP: 1, Pair: 1 }));
+  await refused("customer-required", "POST /orders", bodyWithLines({ Bundle: 1 }));
+  assert.doesNotMatch(JSON.stringify(await ok("POST /orders", orderForAnn({ Bundle: 1, LP: 1 }))), /covered/);
   await ok("PATCH /stocks/LP", { coversBundles: false });
   assert.equal((await ok("GET /stocks/Pair")).maxPerCustomer, undefined);
-  await ok("POST /orders", forAnn({ Bundle: 10 }));
+  await ok("POST /orders", orderForAnn({ Bundle: 10 }));
 });
 
 test("releasing, returning or cancelling a bundle frees exactly the purchase limit that it used, even if the items were edited since", async (t) => {
-  const { ok, left } = await labelOf(t, { maxPerCustomer: 5, coversBundles: false });
-  const earlier = await ok("POST /holds", forAnn({ Bundle: 1 }));
+  const { ok, left } = await startShopWithBundles(t, { maxPerCustomer: 5, coversBundles: false });
+  const earlier = await ok("POST /holds", orderForAnn({ Bundle: 1 }));
   await ok("PATCH /stocks/LP", { coversBundles: true });
-  await ok(`PATCH /holds/${earlier.id}`, linesOf({ Bundle: 2 }));
-  const { number } = await ok("POST /orders", forAnn({ Pair: 2 }));
+  await ok(`PATCH /holds/${earlier.id}`, bodyWithLines({ Bundle: 2 }));
+  const { number } = await ok("POST /orders", orderForAnn({ Pair: 2 }));
   assert.equal(await left(), 0);
   await ok(`DELETE /holds/${earlier.id}`);
   assert.equal(await left(), 1);
@@ -49,7 +52,7 @@ test("releasing, returning or cancelling a bundle frees exactly the purchase lim
 });
 
 test("if a product has coversBundles, a multipack in that product counts once towards its limit, and its variants cannot leave it", async (t) => {
-  const { ok, refused, left } = await labelOf(t, {
+  const { ok, refused, left } = await startShopWithBundles(t, {
     maxPerCustomer: null,
     coversBundles: false,
     product: "Album",
@@ -57,22 +60,22 @@ test("if a product has coversBundles, a multipack in that product counts once to
   await ok("PATCH /stocks/Pair", { product: "Album" });
   await ok("PATCH /product-groups/Album", { coversBundles: true });
   await refused("item-protected", "PATCH /stocks/LP", { product: null });
-  const { id } = await ok("POST /holds", forAnn({ Pair: 1 }));
+  const { id } = await ok("POST /holds", orderForAnn({ Pair: 1 }));
   await ok("PATCH /product-groups/Album", { maxPerCustomer: 3 });
   await ok(`POST /holds/${id}/confirm`);
   assert.equal(await left(), 1);
 });
 
 test("the maxPerOrder of a retired, hidden component still limits its bundles, and the refusal does not name the component", async (t) => {
-  const { ok, refused } = await labelOf(t, { retired: true, hidden: true, maxPerOrder: 3 });
-  const refusal = await refused("max-quantity-exceeded", "POST /orders", forAnn({ Pair: 2 }));
+  const { ok, refused } = await startShopWithBundles(t, { retired: true, hidden: true, maxPerOrder: 3 });
+  const refusal = await refused("max-quantity-exceeded", "POST /orders", orderForAnn({ Pair: 2 }));
   assert.partialDeepStrictEqual(refusal, { name: "Pair", requested: 2, available: 1 });
-  await ok("POST /orders", forAnn({ Pair: 1 }));
+  await ok("POST /orders", orderForAnn({ Pair: 1 }));
 });
 
 test("a waiting list offers no bundle to a customer who has reached the purchase limit of one of its components", async (t) => {
-  const { ok, refused, world } = await labelOf(t, { quantity: 2, maxPerCustomer: 3 });
-  await ok("POST /orders", forAnn({ LP: 2 }));
+  const { ok, refused, world } = await startShopWithBundles(t, { quantity: 2, maxPerCustomer: 3 });
+  await ok("POST /orders", orderForAnn({ LP: 2 }));
   await refused("customer-limit", "POST /waiting-list", { name: "Pair", customer: "ann" });
   const join = (customer: string) => ok("POST /waiting-list", { name: "Bundle", customer });
   const [ann, bob] = [await join("ann"), await join("bob")];
@@ -89,13 +92,13 @@ for (const shape of ["a product with a date", "variants with dates", "separate i
     for (const name of ["S", "M"]) await add(name, { quantity: 5, product, coversBundles: true });
     await add("Pair", { uses: [{ name: "M", units: 2 }] });
     await add("Old", { quantity: 5, availableUntil: "2024-01-01T00:00:00Z" });
-    const { number } = await ok("POST /orders", forAnn({ S: 3, FishCo: 1 }));
+    const { number } = await ok("POST /orders", orderForAnn({ S: 3, FishCo: 1 }));
     for (const path of shape === "a product with a date"
       ? ["product-groups/Shirt"]
       : ["stocks/S", "stocks/M"])
-      await ok(`PATCH /${path}`, { availableUntil: past });
+      await ok(`PATCH /${path}`, { availableUntil: pastTime });
     const swap = (line: number, quantity: number, units: Record<string, number>) =>
-      [`POST /orders/${number}/exchange`, { return: [{ line, quantity }], ...linesOf(units) }] as const;
+      [`POST /orders/${number}/exchange`, { return: [{ line, quantity }], ...bodyWithLines(units) }] as const;
     for (const units of [{ M: 2 }, { S: 1, M: 1 }, { Pair: 1 }, { Old: 1 }])
       await refused("not-on-sale", ...swap(0, 1, units));
     await refused("not-on-sale", ...swap(1, 1, { M: 1 }));

@@ -1,24 +1,27 @@
 /** The HTTP routes that read and change the default settings for new items. */
 
-import { defaultsRow } from "../../../features/items/item-defaults.ts";
+import { itemDefaultsRow } from "../../../features/items/item-defaults.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { readCurrent } from "../../http/reads/read-services.ts";
+import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { route, submit } from "../../http/route.ts";
 import { flag, integerIn } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
 import { boolean, data, namedSchema, nullable, reply } from "../../http/schemas/replies.ts";
 
-const saleUnits = describe(
+const saleUnitsPerBuyerField = describe(
   "If set, a new sale without `unitsPerBuyer` gets the greatest limit of its items, or else this number.",
   integerIn(1, requestLimits.quantityMax),
 );
 const defaultsReply = data(
   namedSchema(
     "ItemDefaults",
-    reply({ requiresShipping: boolean }, { coversBundles: boolean, saleUnitsPerBuyer: saleUnits }),
+    reply(
+      { requiresShipping: boolean },
+      { coversBundles: boolean, saleUnitsPerBuyer: saleUnitsPerBuyerField },
+    ),
   ),
 );
 const defaultsChangeBody = namedSchema(
@@ -26,7 +29,7 @@ const defaultsChangeBody = namedSchema(
   object("the defaults", {
     requiresShipping: optional(flag),
     coversBundles: optional(flag),
-    saleUnitsPerBuyer: optional(describe("`null` removes it.", nullable(saleUnits))),
+    saleUnitsPerBuyer: optional(describe("`null` removes it.", nullable(saleUnitsPerBuyerField))),
   }),
 );
 
@@ -39,7 +42,9 @@ export const api = featureApi({
       query: {},
       reply: defaultsReply,
       handle: ({ context, http }) =>
-        readCurrent(context, http, { kind: "item-defaults" }, defaultsRow, ([row]) => JSON.stringify(row)),
+        serveLinearizableQuery(context, http, { kind: "item-defaults" }, itemDefaultsRow, ([row]) =>
+          JSON.stringify(row),
+        ),
     }),
     route("PATCH /item-defaults", {
       summary:

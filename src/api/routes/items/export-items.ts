@@ -4,18 +4,22 @@ import { boolean } from "../../../lib/codec.ts";
 import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { decimal } from "../../../market/values/money.ts";
+import { formatMinorUnits } from "../../../market/values/money.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
 import type { ExportTable } from "../../http/exports/export-table.ts";
-import { byteOrderMark, type Cell, csvLine } from "../../spreadsheets/cells/csv-table.ts";
-import { describeExported } from "../../spreadsheets/columns/exported-item.ts";
+import { byteOrderMark, type Cell, formatCsvLine } from "../../spreadsheets/cells/csv-table.ts";
+import { formatExportedCell } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemColumn, itemColumns } from "../../spreadsheets/columns/item-columns.ts";
-import { linkCell, linkColumns } from "../../spreadsheets/columns/link-columns.ts";
-import { shelfHeadings } from "../../spreadsheets/columns/quantity-meaning.ts";
-import { storeHeading } from "../../spreadsheets/columns/store-columns.ts";
-import { fixedTermColumns, flagColumns, termCell } from "../../spreadsheets/columns/term-columns.ts";
+import { formatLinkCell, linkColumns } from "../../spreadsheets/columns/link-columns.ts";
+import { readOnlyStockHeadings } from "../../spreadsheets/columns/quantity-meaning.ts";
+import { formatLocationHeading } from "../../spreadsheets/columns/store-columns.ts";
+import {
+  fixedSaleTermColumns,
+  flagColumns,
+  formatSaleTermCell,
+} from "../../spreadsheets/columns/term-columns.ts";
 
-const headingsOf = (columns: readonly ItemColumn[]): readonly string[] =>
+const columnHeadings = (columns: readonly ItemColumn[]): readonly string[] =>
   columns.map((column) => itemColumns[column][0]);
 
 /**
@@ -37,13 +41,13 @@ export async function* exportItems(
     return;
   }
   const [all, [hasLinks], [hidden, requiresShipping, coversBundles]] = await Promise.all([
-    reads.rows({ kind: "locations" }, locationRow, stockSince),
-    reads.rows({ kind: "has-links" }, boolean, stockSince),
-    reads.rows({ kind: "export-columns" }, boolean, integritySince),
+    reads.readFeatureRows({ kind: "locations" }, locationRow, stockSince),
+    reads.readFeatureRows({ kind: "has-links" }, boolean, stockSince),
+    reads.readFeatureRows({ kind: "export-columns" }, boolean, integritySince),
   ]);
   const locations = all.length > 1 ? all.map(({ name }) => name) : [defaultLocation];
   const shownTerms = [
-    ...fixedTermColumns,
+    ...fixedSaleTermColumns,
     ...flagColumns.filter((flag) => ({ hidden, requiresShipping, coversBundles })[flag]),
   ];
   const links = hasLinks ? linkColumns : [];
@@ -51,23 +55,23 @@ export async function* exportItems(
   const separator = decimalComma ? ";" : ",";
   const line = (item: ItemRow): string => {
     const { name, sku, title, topic, priceMinor, terms } = item;
-    const amount = decimal(priceMinor, renderer.digits);
+    const amount = formatMinorUnits(priceMinor, renderer.digits);
     const cells = [
       ...[name, sku, title, topic, decimalComma ? amount.replace(".", ",") : amount],
       ...locations.map((location) => quantityCell(item, location)),
       ...(requiresShipping ? [item.committed ?? 0, onHand(item)] : []),
-      ...shownTerms.map((column) => termCell(column, terms)),
-      ...links.map((column) => linkCell(column, item.links)),
-      describeExported(item, market),
+      ...shownTerms.map((column) => formatSaleTermCell(column, terms)),
+      ...links.map((column) => formatLinkCell(column, item.links)),
+      formatExportedCell(item, market),
     ];
-    return csvLine(cells, separator);
+    return formatCsvLine(cells, separator);
   };
   const headings = [
-    ...headingsOf(["name", "sku", "title", "topic", "price"]),
-    ...(all.length > 1 ? all.map(storeHeading) : headingsOf(["quantity"])),
-    ...(requiresShipping ? shelfHeadings : []),
-    ...headingsOf([...shownTerms, ...links, "exported"]),
+    ...columnHeadings(["name", "sku", "title", "topic", "price"]),
+    ...(all.length > 1 ? all.map(formatLocationHeading) : columnHeadings(["quantity"])),
+    ...(requiresShipping ? readOnlyStockHeadings : []),
+    ...columnHeadings([...shownTerms, ...links, "exported"]),
   ];
-  yield byteOrderMark + csvLine(headings, separator);
+  yield byteOrderMark + formatCsvLine(headings, separator);
   for await (const items of reads.items()) yield items.map(line).join("");
 }

@@ -18,10 +18,10 @@ import {
   optional,
 } from "../../http/schemas/reader.ts";
 import { nullable } from "../../http/schemas/replies.ts";
-import { options, readLinks, readStocks, stocks, uses } from "./link-fields.ts";
+import { locationStocksField, optionsField, readLinks, readStocks, usesField } from "./link-fields.ts";
 
 const { stockMax } = requestLimits;
-const stock = integerIn(0, stockMax);
+const stockQuantity = integerIn(0, stockMax);
 const removableField = <T>(meaning: string, schema: Reader<T>) =>
   optional(describe(`${meaning} \`null\` removes it.`, nullable(schema)));
 
@@ -60,7 +60,7 @@ const termFields = {
 };
 
 /** Returns an error message, without a full stop, if `availableFrom` is after `availableUntil`. */
-export function periodProblem({
+export function salePeriodProblem({
   availableFrom: from,
   availableUntil: until,
 }: TermsChange): string | undefined {
@@ -79,7 +79,7 @@ export function splitTerms<Body extends ValuesOf<typeof termFields>>(
     if (name in termFields) terms[name] = value === false ? null : value;
     else others[name] = value;
   }
-  const wrong = periodProblem(terms);
+  const wrong = salePeriodProblem(terms);
   return wrong === undefined ? { terms, others: others as Body } : invalid(wrong);
 }
 
@@ -95,28 +95,28 @@ interface TextSchemas {
 const nameDescription = "Unique, and not all digits. Orders keep the name that they were placed under.";
 const itemPrice = describe("In the currency's smallest unit, such as cents.", price);
 
-const labels = (other: Reader<string>) => ({
+const labelFields = (other: Reader<string>) => ({
   title: optional(describe("A longer name.", other)),
   topic: optional(describe("A group, by which items can be listed.", other)),
   sku: optional(describe("Your own unique code, such as a barcode.", sku)),
 });
 
-function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & WithNote> {
+function newItemSchema({ name, other }: TextSchemas): Reader<ItemDefinition & WithNote> {
   const body = object("an item", {
     name: describe(nameDescription, name),
-    ...labels(other),
+    ...labelFields(other),
     priceMinor: itemPrice,
     quantity: optional(
       describe(
         "The units at first. It may be absent with `uses`: then the item has no stock of its own.",
-        stock,
+        stockQuantity,
       ),
     ),
     location: optional(describe("Where `quantity` is. By default at `default`.", text)),
-    locations: optional(stocks),
+    locations: optional(locationStocksField),
     product: optional(newText),
-    options: optional(options),
-    uses: optional(uses),
+    options: optional(optionsField),
+    uses: optional(usesField),
     ...termFields,
     ...noteField,
   });
@@ -159,13 +159,13 @@ export type ItemChange =
   | Omit<CommandOf<"change-item">, "id" | "item">
   | Omit<CommandOf<"edit-item">, "id" | "item">;
 
-function itemChange({ other }: TextSchemas): Reader<ItemChange & WithNote> {
+function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote> {
   const fields = {
     priceMinor: optional(itemPrice),
     delta: optional(
       describe("Units to add to the stock, or to remove if negative.", integerIn(-stockMax, stockMax)),
     ),
-    ...labels(other),
+    ...labelFields(other),
     name: optional(describe(nameDescription, newName)),
     onHand: optional(
       describe(
@@ -181,8 +181,8 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & WithNote> {
     ),
     location: optional(describe("The location of `delta` or of a stocktake. By default `default`.", text)),
     product: removableField("The product of which it is a variant (docs/stock.md).", newText),
-    options: optional(options),
-    uses: removableField("Each unit that is sold also takes these units of other items.", uses),
+    options: optional(optionsField),
+    uses: removableField("Each unit that is sold also takes these units of other items.", usesField),
     ...termFields,
   };
   const read = (body: ValuesOf<typeof fields>): ItemChange | Invalid => {
@@ -239,7 +239,7 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & WithNote> {
 
 const cleanedTextSchemas: TextSchemas = { name: newName, other: newText };
 
-export const itemBody = annotate(newItem(cleanedTextSchemas), {
+export const itemBody = annotate(newItemSchema(cleanedTextSchemas), {
   title: "NewItem",
   dependentRequired: { options: ["product"], location: ["quantity"] },
   not: {
@@ -251,7 +251,7 @@ export const itemBody = annotate(newItem(cleanedTextSchemas), {
   examples: [{ name: "Something new", priceMinor: 100, quantity: 10 }],
 });
 
-export const changeBody = annotate(itemChange(cleanedTextSchemas), {
+export const itemChangeBody = annotate(itemChangeSchema(cleanedTextSchemas), {
   title: "ItemChange",
   minProperties: 1,
   dependentRequired: { onHand: ["expected"], expected: ["onHand"], options: ["product"] },
@@ -267,6 +267,6 @@ export const changeBody = annotate(itemChange(cleanedTextSchemas), {
  * Rules version 1 did not normalise texts. To recognise a repeat of a request from that time, parse its texts
  * unchanged.
  */
-const originalTextSchemas: TextSchemas = { name: text, other: text };
-export const originalItemBody = newItem(originalTextSchemas);
-export const originalChangeBody = itemChange(originalTextSchemas);
+const rulesV1TextSchemas: TextSchemas = { name: text, other: text };
+export const rulesV1ItemBody = newItemSchema(rulesV1TextSchemas);
+export const rulesV1ChangeBody = itemChangeSchema(rulesV1TextSchemas);

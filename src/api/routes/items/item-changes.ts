@@ -2,27 +2,30 @@
 
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import { tryReadReply } from "../../http/reads/decoding.ts";
-import { reject } from "../../http/request/http-context.ts";
-import { unsupported } from "../../http/request/problem.ts";
+import { rejectRequest } from "../../http/request/http-context.ts";
+import { rulesVersionProblem } from "../../http/request/problem.ts";
 import type { Call, NewCommand } from "../../http/route.ts";
-import { actorOf, outcomesOf, submit } from "../../http/route.ts";
+import { actorForCommands, getOutcomeCounts, submit } from "../../http/route.ts";
 import type { Reader } from "../../http/schemas/reader.ts";
 import { readValue } from "../../http/schemas/reader.ts";
-import { countResult, determineResult, encode } from "../../http/writes/change-result.ts";
-import { firstRulesIdentity, type RequestIdentity } from "../../http/writes/request-identity.ts";
+import { countResult, determineResult, encodeCommand } from "../../http/writes/change-result.ts";
+import { identityUnderRulesV1, type RequestIdentity } from "../../http/writes/request-identity.ts";
 import { answerChange, readChangeBody } from "../../http/writes/submit-change.ts";
-import { changeBody, itemBody, originalChangeBody, originalItemBody } from "./item-body.ts";
+import { itemBody, itemChangeBody, rulesV1ChangeBody, rulesV1ItemBody } from "./item-body.ts";
 
 export function addItem(call: Call): void {
-  submitItem(call, itemBody, originalItemBody, (item) => ({ kind: "add-item", item }));
+  submitItemCommand(call, itemBody, rulesV1ItemBody, (item) => ({ kind: "add-item", item }));
 }
 
 export function changeItem(call: Call<ItemReference>): void {
-  submitItem(call, changeBody, originalChangeBody, (change) => ({ ...change, item: call.parameter }));
+  submitItemCommand(call, itemChangeBody, rulesV1ChangeBody, (change) => ({
+    ...change,
+    item: call.parameter,
+  }));
 }
 
 /** Submits a new or changed item. `original` parses the body as rules version 1 did. */
-function submitItem<Body extends { readonly note?: string }>(
+function submitItemCommand<Body extends { readonly note?: string }>(
   call: Call,
   schema: Reader<Body>,
   original: Reader<Body>,
@@ -32,15 +35,15 @@ function submitItem<Body extends { readonly note?: string }>(
   readChangeBody(context, http, (given) => {
     const submitCleaned = (): void => {
       const body = readValue(schema, given);
-      if ("status" in body) return reject(http, body);
-      const early = "sku" in body.value ? unsupported(context.replicas.rules, 2, "skus") : undefined;
+      if ("status" in body) return rejectRequest(http, body);
+      const early = "sku" in body.value ? rulesVersionProblem(context.replicas.rules, 2, "skus") : undefined;
       const { note, ...fields } = body.value;
-      return early === undefined ? submit(call, commandFor(fields), { note }) : reject(http, early);
+      return early === undefined ? submit(call, commandFor(fields), { note }) : rejectRequest(http, early);
     };
-    const identity = firstRulesIdentity(context, http);
+    const identity = identityUnderRulesV1(context, http);
     const uncleaned = identity && readValue(original, given);
     if (identity === undefined || uncleaned === undefined || "status" in uncleaned) return submitCleaned();
-    return answerFromFirstRules(call, identity, commandFor(uncleaned.value), submitCleaned);
+    return replayRulesV1Reply(call, identity, commandFor(uncleaned.value), submitCleaned);
   });
 }
 
@@ -50,25 +53,25 @@ function submitItem<Body extends { readonly note?: string }>(
  * stored, the change is first submitted in the old form, which can only replay a reply and executes nothing. Calls
  * `otherwise` if there is no stored reply.
  */
-function answerFromFirstRules(
+function replayRulesV1Reply(
   call: Call,
   identity: RequestIdentity,
   command: NewCommand,
   otherwise: () => void,
 ): void {
   const { context, http } = call;
-  const by = actorOf(context, http);
+  const by = actorForCommands(context, http);
   const nowMs = context.now();
   if (context.replicas.admission(nowMs, 1) !== "open") return otherwise();
   return context.replicas.submit(
     nowMs,
-    encode({ ...command, id: identity.id(0), ...(by && { by }) }),
+    encodeCommand({ ...command, id: identity.id(0), ...(by && { by }) }),
     (settlement, settledMs) => {
       const { outcome } = settlement;
       const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
       if (reply?.kind !== "replayed") return otherwise();
       return determineResult(context, settlement, identity, (result) => {
-        countResult(outcomesOf(call), result);
+        countResult(getOutcomeCounts(call), result);
         answerChange(context, http, identity, result, settledMs - nowMs);
       });
     },

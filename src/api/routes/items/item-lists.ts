@@ -4,18 +4,18 @@
  */
 
 import { itemId } from "../../../lib/units.ts";
-import type { ItemOrder, ItemRank } from "../../../market/items/item-ranking.ts";
-import { rankOf } from "../../../market/items/item-ranking.ts";
+import type { ItemRank, ItemSortOrder } from "../../../market/items/item-ranking.ts";
+import { itemRankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
 import { renderItemPage, writeCursor } from "../../http/pages/render-item-page.ts";
 import type { ItemRead } from "../../http/reads/item-read.ts";
-import { audienceOf } from "../../http/request/caller.ts";
-import { hasRules } from "../../http/request/has-rules.ts";
-import { reject, respond, withPosition } from "../../http/request/http-context.ts";
+import { callerAudience } from "../../http/request/caller.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
+import { addPositionHeader, rejectRequest, respond } from "../../http/request/http-context.ts";
 import type { Problem } from "../../http/request/problem.ts";
-import { describeValue, malformed, problem, unsupported } from "../../http/request/problem.ts";
+import { describeValue, malformed, problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { anyText, oneOfWords, sku, text } from "../../http/schemas/fields.ts";
@@ -40,23 +40,29 @@ export const itemFilters = {
   after: parameter("The `next` of the previous page.", anyText),
 };
 
-type Filters = ValuesOf<typeof itemFilters> & { readonly isPublic?: true };
+type ItemFilters = ValuesOf<typeof itemFilters> & { readonly isPublic?: true };
 type ItemsQuery = Pick<ItemRead, "query" | "limit" | "cacheable">;
 
-const figuresHidden = problem(
+const figuresHiddenProblem = problem(
   "forbidden",
   "This market hides its sales figures, so sort=sales needs a key. Choose another sort order.",
 );
 
-export function listItems({ context, http, query: filters, consistency }: Call<undefined, Filters>): void {
-  const audience = audienceOf(http.caller);
-  if (filters.sort === "sales" && audience === "public-without-figures") return reject(http, figuresHidden);
+export function listItems({
+  context,
+  http,
+  query: filters,
+  consistency,
+}: Call<undefined, ItemFilters>): void {
+  const audience = callerAudience(http.caller);
+  if (filters.sort === "sales" && audience === "public-without-figures")
+    return rejectRequest(http, figuresHiddenProblem);
   // While the rules version is unknown, the query includes hidden items, and `context.items` removes them from the
   // reply.
-  const isPublic = audience !== "staff" && hasRules(context.replicas.rules, integritySince);
-  const list = readList(isPublic ? { ...filters, isPublic } : filters, context);
-  if ("status" in list) return reject(http, list);
-  const nextOf = list.query.kind === "ranked-items" ? rankCursor(list.query.sort) : undefined;
+  const isPublic = audience !== "staff" && hasRulesVersion(context.replicas.rules, integritySince);
+  const list = buildItemsQuery(isPublic ? { ...filters, isPublic } : filters, context);
+  if ("status" in list) return rejectRequest(http, list);
+  const nextOf = list.query.kind === "ranked-items" ? rankCursorWriter(list.query.sort) : undefined;
   return context.items.read({
     http,
     ...list,
@@ -65,13 +71,13 @@ export function listItems({ context, http, query: filters, consistency }: Call<u
       respond(
         http,
         200,
-        renderItemPage(context.renderer.for(audienceOf(http.caller)), content, nextOf),
-        withPosition(headers, content.position),
+        renderItemPage(context.renderer.for(callerAudience(http.caller)), content, nextOf),
+        addPositionHeader(headers, content.position),
       ),
   });
 }
 
-function readList(filters: Filters, { replicas: { rules } }: RouteContext): ItemsQuery | Problem {
+function buildItemsQuery(filters: ItemFilters, { replicas: { rules } }: RouteContext): ItemsQuery | Problem {
   const { sku, sort, maxQuantity, retired } = filters;
   if (sku !== undefined) {
     const other = Object.keys(itemFilters).find((name) => name !== "sku" && name in filters);
@@ -79,24 +85,27 @@ function readList(filters: Filters, { replicas: { rules } }: RouteContext): Item
       return malformed(
         `sku selects a single item and cannot be combined with other filters; leave ${other} out`,
       );
-    return unsupported(rules, 2, "skus") ?? { query: { kind: "sku", sku }, limit: 1, cacheable: undefined };
+    return (
+      rulesVersionProblem(rules, 2, "skus") ?? { query: { kind: "sku", sku }, limit: 1, cacheable: undefined }
+    );
   }
-  const early = filters.product === undefined ? undefined : unsupported(rules, stockSince, "products");
+  const early =
+    filters.product === undefined ? undefined : rulesVersionProblem(rules, stockSince, "products");
   if (early !== undefined) return early;
-  if ((sort ?? maxQuantity ?? retired) === undefined) return listById(filters);
-  return unsupported(rules, 4, "this filter") ?? rankedList(filters);
+  if ((sort ?? maxQuantity ?? retired) === undefined) return itemsByIdQuery(filters);
+  return rulesVersionProblem(rules, 4, "this filter") ?? rankedItemsQuery(filters);
 }
 
-const conditionsOf = ({ topic, q, product, isPublic }: Filters) => ({
+const filterConditions = ({ topic, q, product, isPublic }: ItemFilters) => ({
   ...(isPublic && { isPublic }),
   ...(product !== undefined && { product }),
   ...(topic !== undefined && { topic }),
   ...(q !== undefined && { q }),
 });
 
-function listById(filters: Filters): ItemsQuery | Problem {
+function itemsByIdQuery(filters: ItemFilters): ItemsQuery | Problem {
   const { limit = requestLimits.pageDefault, after: cursor, topic, q, product } = filters;
-  const after = cursor === undefined ? 0 : readCursor(cursor);
+  const after = cursor === undefined ? 0 : readIdCursor(cursor);
   if (typeof after !== "number") return after;
   const isCached =
     after === 0 &&
@@ -104,13 +113,13 @@ function listById(filters: Filters): ItemsQuery | Problem {
     (topic === undefined || product === undefined) &&
     limit === requestLimits.pageDefault;
   return {
-    query: { kind: "items", ...conditionsOf(filters), after, limit: limit + 1 },
+    query: { kind: "items", ...filterConditions(filters), after, limit: limit + 1 },
     limit,
     cacheable: isCached ? { kind: "page", topic, product, isPublic: filters.isPublic } : undefined,
   };
 }
 
-function rankedList(filters: Filters): ItemsQuery | Problem {
+function rankedItemsQuery(filters: ItemFilters): ItemsQuery | Problem {
   const { limit = requestLimits.pageDefault, sort = "id", after: cursor, maxQuantity, retired } = filters;
   const after = cursor === undefined ? undefined : readRankCursor(cursor, sort);
   if (after !== undefined && "status" in after) return after;
@@ -118,7 +127,7 @@ function rankedList(filters: Filters): ItemsQuery | Problem {
     query: {
       kind: "ranked-items",
       sort,
-      ...conditionsOf(filters),
+      ...filterConditions(filters),
       ...(maxQuantity !== undefined && { maxQuantity }),
       retired: retired === "true",
       ...(after && { afterValue: String(after.value), afterId: after.id }),
@@ -134,20 +143,20 @@ const invalidCursor = (cursor: string): Problem =>
     `after must be the unchanged next cursor from an earlier page of the same list; got ${describeValue(cursor)}`,
   );
 
-export function readCursor(cursor: string): number | Problem {
+export function readIdCursor(cursor: string): number | Problem {
   const [, id] = /^i([0-9]{1,9})$/.exec(Buffer.from(cursor, "base64url").toString("latin1")) ?? [];
   return id !== undefined && writeCursor(Number(id)) === cursor ? Number(id) : invalidCursor(cursor);
 }
 
 /** Returns a function that makes the opaque `next` cursor from the last item on a page of a sorted list. */
-function rankCursor(sort: ItemOrder): (last: ItemRow) => string {
+function rankCursorWriter(sort: ItemSortOrder): (last: ItemRow) => string {
   return (last) => {
-    const { value, id } = rankOf(sort, last);
+    const { value, id } = itemRankOf(sort, last);
     return Buffer.from(JSON.stringify([sort, value, id])).toString("base64url");
   };
 }
 
-function readRankCursor(cursor: string, sort: ItemOrder): ItemRank | Problem {
+function readRankCursor(cursor: string, sort: ItemSortOrder): ItemRank | Problem {
   try {
     const [by, value, id] = JSON.parse(Buffer.from(cursor, "base64url").toString()) as readonly unknown[];
     const isValue = typeof value === (sort === "name" ? "string" : "number");

@@ -2,7 +2,7 @@
 
 import type { ItemEdit } from "../../../features/items/edit-fields.ts";
 import { itemId } from "../../../lib/units.ts";
-import { definedStocks, type ItemDefinition } from "../../../market/definition/definition.ts";
+import { type ItemDefinition, toStockFields } from "../../../market/definition/definition.ts";
 import { hasRepeatedName, type ProductRequest } from "../../../market/items/item-links.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
@@ -28,7 +28,7 @@ import {
 const { itemsMax, optionsPerItem, usesPerItem, quantityMax, stockMax, locationsMax } = requestLimits;
 
 /** The fields by which a request names an item. */
-export const itemNames = { name: text, id: integerIn(1, itemsMax), sku };
+export const itemIdentifierFields = { name: text, id: integerIn(1, itemsMax), sku };
 
 /**
  * Builds the schema of an object that has these fields and exactly one of `name`, `id` and `sku`, which is parsed into
@@ -38,7 +38,11 @@ export function objectWithItemReference<const E extends Entries>(
   what: string,
   entries: E,
 ): Reader<ValuesOf<E> & { readonly item: ItemReference }> {
-  const names = { name: optional(itemNames.name), id: optional(itemNames.id), sku: optional(itemNames.sku) };
+  const names = {
+    name: optional(itemIdentifierFields.name),
+    id: optional(itemIdentifierFields.id),
+    sku: optional(itemIdentifierFields.sku),
+  };
   const read = convert(
     object(what, { ...names, ...entries }) as Reader<ValuesOf<typeof names>>,
     ({ name, id, sku, ...others }) => {
@@ -53,11 +57,13 @@ export function objectWithItemReference<const E extends Entries>(
     },
   );
   return publishAs(read, {
-    oneOf: Object.entries(itemNames).map(([key, schema]) => object(what, { [key]: schema, ...entries })),
+    oneOf: Object.entries(itemIdentifierFields).map(([key, schema]) =>
+      object(what, { [key]: schema, ...entries }),
+    ),
   });
 }
 
-export const options = field<Required<ProductRequest>["options"]>(
+export const optionsField = field<Required<ProductRequest>["options"]>(
   { type: "object", maxProperties: optionsPerItem, propertyNames: newText, additionalProperties: newText },
   (value) => {
     if (!isFields(value) || Object.keys(value).length > optionsPerItem)
@@ -76,7 +82,7 @@ export const options = field<Required<ProductRequest>["options"]>(
   },
 );
 
-export const uses = describe(
+export const usesField = describe(
   "Each unit that is sold also takes these units of other items.",
   list(
     "items",
@@ -87,7 +93,7 @@ export const uses = describe(
   ),
 );
 
-export const stocks = describe(
+export const locationStocksField = describe(
   "The units at each location, instead of `quantity`.",
   convert(
     list("locations", object("a stock", { name: text, quantity: integerIn(0, stockMax) }), locationsMax),
@@ -134,8 +140,8 @@ export function readStocks({
 }: StockFields): Pick<ItemDefinition, "quantity" | "stocks" | "hasNoStock"> | Invalid {
   if (quantity !== undefined && locations !== undefined)
     return invalid("an item can have either quantity or locations, not both; leave one of them out");
-  if (quantity !== undefined) return definedStocks([{ name: location ?? defaultLocation, quantity }]);
+  if (quantity !== undefined) return toStockFields([{ name: location ?? defaultLocation, quantity }]);
   if (location !== undefined || (locations ?? used) === undefined)
     return missingField("quantity", integerIn(0, stockMax));
-  return locations === undefined ? { quantity: 0, hasNoStock: true } : definedStocks(locations);
+  return locations === undefined ? { quantity: 0, hasNoStock: true } : toStockFields(locations);
 }

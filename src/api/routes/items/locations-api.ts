@@ -7,8 +7,8 @@ import { locationRow } from "../../../market/stock/locations.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { readCurrent } from "../../http/reads/read-services.ts";
-import { allowOperators, visitors } from "../../http/request/caller.ts";
+import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
+import { allowOperators, allowVisitors } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { flag, integerIn, newText, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
@@ -27,14 +27,14 @@ const sellsField = optional(
   describe("`false`: its units cannot be bought, as for damaged or incoming goods.", flag),
 );
 
-const line = objectWithItemReference("a line", { quantity: integerIn(1, requestLimits.stockMax) });
+const transferLine = objectWithItemReference("a line", { quantity: integerIn(1, requestLimits.stockMax) });
 
 const transferBody = annotate(
   convert(
     object("a transfer", {
       from: text,
       to: text,
-      lines: list("lines", line, requestLimits.linesPerOrder),
+      lines: list("lines", transferLine, requestLimits.linesPerOrder),
       ...noteField,
     }),
     (body) =>
@@ -45,24 +45,24 @@ const transferBody = annotate(
   { title: "NewTransfer", examples: [{ from: "default", to: "north", lines: [{ id: 1, quantity: 1 }] }] },
 );
 
-const counter = {
+const locationChangeCounter = {
   name: "bazaar_location_changes_total",
   help: "Answered additions of locations and transfers by outcome.",
 } as const;
 
-const locationFacts = { facts: { location: string } } as const;
+const locationErrorFields = { facts: { location: string } } as const;
 
 export const api = featureApi({
   routes: [
     route("GET /locations", {
       summary:
         "All locations, in the order of their creation. Orders without `from` take units in this order.",
-      allow: visitors,
+      allow: allowVisitors,
       since: stockSince,
       query: {},
       reply: data(array(locationReply)),
       handle: ({ context, http }) =>
-        readCurrent(
+        serveLinearizableQuery(
           context,
           http,
           { kind: "locations" },
@@ -79,7 +79,7 @@ export const api = featureApi({
         examples: [{ name: "north" }],
       }),
       reply: data(locationReply),
-      changes: { commands: ["add-location"], counter },
+      changes: { commands: ["add-location"], counter: locationChangeCounter },
       handle: (call) => submit(call, { kind: "add-location", sells: true, ...call.body }),
     }),
     route("POST /transfers", {
@@ -88,7 +88,7 @@ export const api = featureApi({
       since: stockSince,
       body: transferBody,
       reply: data(transferReply),
-      changes: { commands: ["transfer"], counter },
+      changes: { commands: ["transfer"], counter: locationChangeCounter },
       handle(call) {
         const { note, ...transfer } = call.body;
         submit(call, { kind: "transfer", ...transfer }, { note });
@@ -101,14 +101,14 @@ export const api = featureApi({
   },
   refusals: {
     "location-not-found": {
-      ...locationFacts,
+      ...locationErrorFields,
       status: 404,
       meaning: "There is no such location.",
       message: ({ location }) =>
         `There is no location ${quote(location)}. Correct the name, or add it with POST /locations.`,
     },
     "location-not-selling": {
-      ...locationFacts,
+      ...locationErrorFields,
       status: 422,
       meaning: "`from` names a location that does not sell.",
       isFinal: true,
@@ -116,7 +116,7 @@ export const api = featureApi({
         `The location ${quote(location)} holds stock that is not for sale. Name another location, or first transfer the units to one that sells.`,
     },
     "location-taken": {
-      ...locationFacts,
+      ...locationErrorFields,
       status: 409,
       meaning: "A location has this name already.",
       isFinal: true,

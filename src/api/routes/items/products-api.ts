@@ -6,9 +6,9 @@
 import { productRow, renderProduct } from "../../../features/items/products.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { readCurrent } from "../../http/reads/read-services.ts";
-import { allowOperators, isPublicCaller, visitors } from "../../http/request/caller.ts";
-import { hasRules } from "../../http/request/has-rules.ts";
+import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
+import { allowOperators, allowVisitors, isPublicCaller } from "../../http/request/caller.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import { route, submit } from "../../http/route.ts";
 import { newName, text } from "../../http/schemas/fields.ts";
 import {
@@ -23,7 +23,7 @@ import {
 } from "../../http/schemas/reader.ts";
 import { data, integer, namedSchema, reply, string } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
-import { explainRefusal } from "../../http/writes/change-result.ts";
+import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { saleTermFields, splitTerms } from "./item-body.ts";
 import { quote } from "./refusals.ts";
 import { saleTermsReplyFields } from "./schemas.ts";
@@ -44,16 +44,16 @@ const productInPath: PathParameter<string> = {
   read: (given) => readValue(text, given, "the product's name"),
 };
 
-const changeFields = {
+const productChangeFields = {
   name: optional(describe("The product keeps its terms, its customers' counts and its sale.", newName)),
   ...saleTermFields,
 };
 
-const changeBody = annotate(
-  convert(object("a change of a product", changeFields), (body) => {
+const productChangeBody = annotate(
+  convert(object("a change of a product", productChangeFields), (body) => {
     if (Object.keys(body).length === 0)
       return invalid(
-        `the request changes nothing; give at least one of ${Object.keys(changeFields).join(", ")}`,
+        `the request changes nothing; give at least one of ${Object.keys(productChangeFields).join(", ")}`,
       );
     const { name, ...terms } = body;
     const split = splitTerms(terms);
@@ -67,18 +67,18 @@ export const api = featureApi({
     route("GET /product-groups/:name", {
       summary:
         "The terms that a product's variants share. To list the variants, filter the items by `product`.",
-      allow: visitors,
+      allow: allowVisitors,
       since: stockSince,
       parameter: productInPath,
       query: {},
       reply: data(productReply),
       errors: ["product-not-found"],
       handle({ context, http, parameter: product }) {
-        const mayHide = hasRules(context.replicas.rules, integritySince);
+        const mayHide = hasRulesVersion(context.replicas.rules, integritySince);
         const kind = mayHide && isPublicCaller(http.caller) ? "public-product" : "product";
-        readCurrent(context, http, { kind, product }, productRow, ([row]) =>
+        serveLinearizableQuery(context, http, { kind, product }, productRow, ([row]) =>
           row === undefined
-            ? explainRefusal(context, { reason: "product-not-found", product })
+            ? refusalToProblem(context, { reason: "product-not-found", product })
             : renderProduct(row),
         );
       },
@@ -89,7 +89,7 @@ export const api = featureApi({
       allow: allowOperators("stock"),
       since: stockSince,
       parameter: productInPath,
-      body: changeBody,
+      body: productChangeBody,
       reply: data(productReply),
       changes: {
         commands: ["edit-product"],

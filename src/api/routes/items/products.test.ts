@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-async function sneakers(t: Parameters<typeof shopFor>[0]) {
+async function startShopWithSneakers(t: Parameters<typeof shopFor>[0]) {
   const shop = await shopFor(t);
   for (const size of ["42", "43"])
     await shop.add(`Air${size}`, { quantity: 5, product: "Air", options: { size } });
@@ -15,9 +15,9 @@ async function sneakers(t: Parameters<typeof shopFor>[0]) {
 
 describe("products (groups of variants)", { concurrency: true }, () => {
   test("a product's maxPerCustomer counts a customer's units across all its variants and orders, until an order is cancelled", async (t) => {
-    const { ok, refused, buy } = await sneakers(t);
+    const { ok, refused, buy } = await startShopWithSneakers(t);
     const both = await refused("customer-limit", "POST /orders", {
-      ...linesOf({ Air42: 1, Air43: 1 }),
+      ...bodyWithLines({ Air42: 1, Air43: 1 }),
       customer: "ann",
     });
     assert.deepEqual([both.product, both.requested, both.available], ["Air", 2, 1]);
@@ -31,7 +31,7 @@ describe("products (groups of variants)", { concurrency: true }, () => {
   });
 
   test("a variant that joins a product gets the product's limits, and its earlier orders do not count towards them", async (t) => {
-    const { ok, refused, add, buy } = await sneakers(t);
+    const { ok, refused, add, buy } = await startShopWithSneakers(t);
     await add("Air44", { quantity: 5, maxPerOrder: 3 });
     const early = await ok("POST /orders", buy("Air44"));
     const joined = await ok("PATCH /stocks/Air44", { product: "AIR", options: { size: "44" } });
@@ -50,7 +50,7 @@ describe("products (groups of variants)", { concurrency: true }, () => {
   });
 
   test("retiring a product or setting its sale dates applies to all of its variants", async (t) => {
-    const { ok, refused, buy, names } = await sneakers(t);
+    const { ok, refused, buy, names } = await startShopWithSneakers(t);
     await ok("POST /orders", buy("Air43"));
     assert.deepEqual(await names("product=air"), ["Air42", "Air43"]);
     assert.deepEqual(await names("product=Air&sort=stock"), ["Air43", "Air42"]);
@@ -71,7 +71,7 @@ describe("products (groups of variants)", { concurrency: true }, () => {
   });
 
   test("a product's per-customer purchase counts are reset once its last variant has left it", async (t) => {
-    const { ok, buy } = await sneakers(t);
+    const { ok, buy } = await startShopWithSneakers(t);
     await ok("POST /orders", buy("Air42"));
     await ok("PATCH /product-groups/Air", { maxPerCustomer: null });
     for (const name of ["Air42", "Air43"]) await ok(`PATCH /stocks/${name}`, { product: null });
@@ -96,7 +96,7 @@ test("under rules version 6, requests that involve products, bundles, locations 
     ["POST /orders", order],
     ["POST /orders/batch", { orders: [order] }],
     ["POST /holds", order],
-    [`PATCH ${hold}`, linesOf({ FishCo: 1 })],
+    [`PATCH ${hold}`, bodyWithLines({ FishCo: 1 })],
     [`POST ${hold}/confirm`, { totalMinor: 0 }],
     ["POST /orders/0/return", { lines: [{ line: 0, quantity: 1 }], location: "default" }],
     ["GET /holds"],

@@ -3,7 +3,7 @@
 import { latestRules, rulesOf } from "../../../app/schema.ts";
 import { customerRules } from "../../../features/customers/purchases.ts";
 import { importRules } from "../../../features/imports/rules.ts";
-import type { Range } from "../../../market/stock/stock-refusals.ts";
+import type { OutOfRangeValue } from "../../../market/stock/stock-refusals.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 
 const withLatestRules = { rules: rulesOf(latestRules) };
@@ -14,7 +14,7 @@ const { locationsMax, variantsPerProduct, partsPerOrder, linesPerOrder } = reque
 const formatCount = (limit: number): string => limit.toLocaleString("en-US");
 const safeIntegerText = formatCount(Number.MAX_SAFE_INTEGER);
 
-const messages: Readonly<Record<Range, string>> = {
+const outOfRangeMessages: Readonly<Record<OutOfRangeValue, string>> = {
   total: `The total would be more than ${safeIntegerText} of the currency's smallest unit. Split the order into smaller ones.`,
   volume: `The item's volume would be more than ${safeIntegerText} units. Retire the item, and go on with a new one.`,
   supply: `The total number of units ever supplied for the item would be more than ${safeIntegerText}. Retire the item, and go on with a new one.`,
@@ -32,7 +32,7 @@ const messages: Readonly<Record<Range, string>> = {
   "the number of items whose stock one import lowers": `One import may lower the stock of at most ${formatCount(importRemovalsMax)} items, and of fewer if they are at many locations. Split the file.`,
 };
 
-export function rangeMessage(what: Range): string {
+export function outOfRangeMessage(what: OutOfRangeValue): string {
   // A replica of a newer version may name a limit that this front-end does not know.
-  return messages[what] ?? `${what} would be out of range.`;
+  return outOfRangeMessages[what] ?? `${what} would be out of range.`;
 }

@@ -6,16 +6,16 @@ import { describe, optional } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
 import { shortenText } from "../../spreadsheets/cells/fitted-text.ts";
-import { rangeMessage } from "./range-refusals.ts";
+import { outOfRangeMessage } from "./range-refusals.ts";
 
 /**
  * The error fields that identify an item. `line` is absent if the request was a change of the item rather than an
  * order.
  */
-export const itemFacts = { name: string, line: optional(integer) };
-export const quantityFacts = { requested: integer, available: integer };
+export const itemErrorFields = { name: string, line: optional(integer) };
+export const quantityErrorFields = { requested: integer, available: integer };
 
-export const productFacts = {
+export const productErrorFields = {
   product: optional(describe("Present if the limit belongs to the item's product.", string)),
 };
 
@@ -55,8 +55,8 @@ export const itemRefusals: Views["refusals"] = {
     meaning:
       "There are too few units of `name`. `available` says how many there are, `held` how many may come back, and `usedBy` which of the line's items uses it.",
     facts: {
-      ...itemFacts,
-      ...quantityFacts,
+      ...itemErrorFields,
+      ...quantityErrorFields,
       held: optional(describe("Units that are held for others, and may come back.", integer)),
       usedBy: optional(describe("The line's item, if `name` is one that it uses.", string)),
     },
@@ -65,7 +65,7 @@ export const itemRefusals: Views["refusals"] = {
   "no-own-stock": {
     status: 409,
     meaning: "The item has no stock besides that of the items that it uses.",
-    facts: itemFacts,
+    facts: itemErrorFields,
     message: ({ name }) =>
       `${quote(name)} has no stock of its own. Change the stock of the items that it uses.`,
   },
@@ -85,7 +85,7 @@ export const itemRefusals: Views["refusals"] = {
   "max-quantity-exceeded": {
     status: 409,
     meaning: "The item would have more units than the market's rules allow.",
-    facts: { ...itemFacts, ...quantityFacts, ...productFacts },
+    facts: { ...itemErrorFields, ...quantityErrorFields, ...productErrorFields },
     message: ({ name, product = name, requested, available }) =>
       `${requested} units of ${quote(product)} are too many: the limit per order or the item's maximum stock allows ${available} at most.`,
   },
@@ -101,7 +101,7 @@ export const itemRefusals: Views["refusals"] = {
   "out-of-range": {
     status: 422,
     meaning: "A stock or a total would exceed its limit.",
-    message: ({ what }) => rangeMessage(what),
+    message: ({ what }) => outOfRangeMessage(what),
   },
   "name-taken": {
     status: 409,

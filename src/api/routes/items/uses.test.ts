@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-async function concert(t: Parameters<typeof shopFor>[0]) {
+async function startConcertShop(t: Parameters<typeof shopFor>[0]) {
   const shop = await shopFor(t);
   await shop.add("Hall", { quantity: 10, retired: true });
   await shop.add("Adult", { uses: [{ name: "Hall" }] });
@@ -12,15 +12,15 @@ async function concert(t: Parameters<typeof shopFor>[0]) {
 
 describe("bundles (items that use another item's stock)", { concurrency: true }, () => {
   test("an order for bundles is limited by both the shared stock and their own, and a refusal names the item that ran out", async (t) => {
-    const { ok, refused, left } = await concert(t);
+    const { ok, refused, left } = await startConcertShop(t);
     assert.deepEqual(await left(), [10, 10, 2]);
-    const short = await refused("insufficient-stock", "POST /orders", linesOf({ Adult: 3, Family: 2 }));
+    const short = await refused("insufficient-stock", "POST /orders", bodyWithLines({ Adult: 3, Family: 2 }));
     assert.deepEqual([short.name, short.usedBy, short.requested, short.available], ["Hall", "Adult", 11, 10]);
-    await ok("POST /holds", linesOf({ Adult: 3 }));
-    const { lines } = await ok("POST /orders", linesOf({ Family: 1 }));
+    await ok("POST /holds", bodyWithLines({ Adult: 3 }));
+    const { lines } = await ok("POST /orders", bodyWithLines({ Family: 1 }));
     assert.deepEqual(lines[0].uses, [{ id: 11, name: "Hall", units: 4 }]);
     assert.deepEqual(await left(), [3, 3, 0]);
-    const held = await refused("insufficient-stock", "POST /orders", linesOf({ Family: 1 }));
+    const held = await refused("insufficient-stock", "POST /orders", bodyWithLines({ Family: 1 }));
     assert.equal(held.held, 3);
     assert.match(held.message, /"Hall", which "Family" uses, .* 3 units are held/);
     const low = await ok("GET /stocks?maxQuantity=3&sort=stock");
@@ -34,8 +34,8 @@ describe("bundles (items that use another item's stock)", { concurrency: true },
   });
 
   test("returning a bundle restocks the items that it originally took, even if its `uses` have changed since", async (t) => {
-    const { ok, add, left, quantities } = await concert(t);
-    const { number } = await ok("POST /orders", linesOf({ Family: 2, Adult: 1 }));
+    const { ok, add, left, quantities } = await startConcertShop(t);
+    const { number } = await ok("POST /orders", bodyWithLines({ Family: 2, Adult: 1 }));
     await add("Tent", { quantity: 50 });
     await ok("PATCH /stocks/Family", { uses: [{ name: "Tent", units: 5 }] });
     await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
@@ -55,22 +55,22 @@ describe("bundles (items that use another item's stock)", { concurrency: true },
   });
 
   test("a bundle cannot use another bundle, and cannot be restocked if it has no stock of its own", async (t) => {
-    const { ok, refused } = await concert(t);
+    const { ok, refused } = await startConcertShop(t);
     await refused("uses-nested", "POST /stocks", { name: "Two", priceMinor: 1, uses: [{ name: "Adult" }] });
     await refused("uses-nested", "PATCH /stocks/Hall", { uses: [{ name: "FishCo" }] });
     await refused("uses-nested", "PATCH /stocks/FishCo", { uses: [{ id: 1 }] });
     await refused("uses-repeated", "PATCH /stocks/Adult", { uses: [{ name: "Hall" }, { id: 11 }] });
     await refused("no-own-stock", "PATCH /stocks/Adult", { delta: 1 });
     await refused("no-own-stock", "POST /orders", { name: "Adult", quantity: 1, type: "sell" });
-    const hold = await ok("POST /holds", linesOf({ Adult: 2 }));
+    const hold = await ok("POST /holds", bodyWithLines({ Adult: 2 }));
     assert.equal((await ok("PATCH /stocks/Adult", { uses: null })).quantity, 0);
     await ok(`DELETE /holds/${hold.id}`);
-    await refused("insufficient-stock", "POST /orders", linesOf({ Adult: 1 }));
+    await refused("insufficient-stock", "POST /orders", bodyWithLines({ Adult: 1 }));
   });
 
   test("selling a bundle records stock movements only for it and its component, not for other bundles that share the stock", async (t) => {
-    const { ok, world } = await concert(t);
-    await ok("POST /orders", linesOf({ Adult: 1 }));
+    const { ok, world } = await startConcertShop(t);
+    await ok("POST /orders", bodyWithLines({ Adult: 1 }));
     const [{ stock }] = await ok(`GET /changes?after=${world.market.position - 1}`);
     assert.deepEqual(stock, [
       { id: 12, quantity: 0 },

@@ -2,8 +2,8 @@
 
 import { stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { isPublicCaller, visitors } from "../../http/request/caller.ts";
-import { reject } from "../../http/request/http-context.ts";
+import { allowVisitors, isPublicCaller } from "../../http/request/caller.ts";
+import { rejectRequest } from "../../http/request/http-context.ts";
 import { malformed } from "../../http/request/problem.ts";
 import { route } from "../../http/route.ts";
 import { text } from "../../http/schemas/fields.ts";
@@ -26,7 +26,7 @@ export const api = featureApi<LiveStreams>({
     route("GET /live", {
       summary:
         "Watch how many units of an item, or of each variant of a product, can be bought: now, and then up to four times a second when that changes.",
-      allow: visitors,
+      allow: allowVisitors,
       since: stockSince,
       query: {
         name: parameter("The item. Give this or `product`.", text),
@@ -40,7 +40,7 @@ export const api = featureApi<LiveStreams>({
           streams.watch(http, { kind: "item", name, ...viewer });
         else if (product !== undefined && name === undefined)
           streams.watch(http, { kind: "product", name: product, ...viewer });
-        else reject(http, nameOrProductRequired);
+        else rejectRequest(http, nameOrProductRequired);
       },
     }),
   ],

@@ -12,41 +12,41 @@ import { type Position, position } from "../../../lib/units.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { BackgroundHooks, FeatureSample } from "../../http/feature-api.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
-import { type NodeHttpContext, respondProblem, withPosition } from "../../http/request/http-context.ts";
+import { addPositionHeader, type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
 import { itemNotFound, type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { liveLimits } from "./limits.ts";
-import { eventOf, lastEvent, OpenPages, type Page } from "./open-pages.ts";
-import { readStock, type Stock, type WatchTarget } from "./read-stock.ts";
+import { encodeEvent, endOfStreamEvent, OpenPages, type WatchingPage } from "./open-pages.ts";
+import { readStock, type StockSnapshot, type WatchTarget } from "./read-stock.ts";
 
-interface Stream {
+interface StockStream {
   readonly key: string;
   readonly subject: WatchTarget;
-  readonly pages: Set<Page>;
+  readonly pages: Set<WatchingPage>;
   /**
    * The browser pages that wait for their first event, each with the number of the last round that began before it
    * connected.
    */
-  readonly joining: Map<Page, number>;
-  stock: Stock | undefined;
+  readonly joining: Map<WatchingPage, number>;
+  stock: StockSnapshot | undefined;
   /** The position of the newest state that was read for this stream. */
   atLeast: Position;
   isStale: boolean;
   event: Uint8Array;
 }
 
-const retryLater = ["retry-after", "5"];
+const retryLaterHeaders = ["retry-after", "5"];
 const limitReachedProblem = (what: string): Problem => ({
   ...problem("unavailable", `${what}, which is its limit. Try again later, or read the item instead.`),
-  headers: retryLater,
+  headers: retryLaterHeaders,
 });
 const stoppingProblem = problem("unavailable", "The front-end is stopping. Try again shortly.");
-const stockUnavailable = problem(
+const stockUnavailableProblem = problem(
   "unavailable",
   "No replica could report the stock in time. Try again shortly.",
 );
 
-function notFound({ kind, name }: WatchTarget): Problem {
+function targetNotFoundProblem({ kind, name }: WatchTarget): Problem {
   if (kind === "item") return itemNotFound(name);
   const message = `No item has the product ${JSON.stringify(name)}, or all of its variants are retired.`;
   return problem({ reason: "product-not-found", status: 404 }, message, { product: name });
@@ -59,10 +59,10 @@ export class LiveStreams implements BackgroundHooks {
   readonly #context: RouteContext;
   readonly #pages: OpenPages;
   readonly #pagesMax: number;
-  readonly #streams = new Map<string, Stream>();
-  readonly #refusals = { pages: 0, streams: 0 };
-  #reads = 0;
-  #rounds = 0;
+  readonly #streams = new Map<string, StockStream>();
+  readonly #refusalCounts = { pages: 0, streams: 0 };
+  #readCount = 0;
+  #roundNumber = 0;
   #isInRound = false;
   #hasNewPages = false;
   #updateAtMs = 0;
@@ -80,12 +80,12 @@ export class LiveStreams implements BackgroundHooks {
     // connections.
     http.response.setHeader("Connection", "close");
     const key = `${subject.isPublic} ${subject.kind} ${foldName(subject.name)}`;
-    const refusal = this.#refusal(key);
+    const refusal = this.#checkCapacity(key);
     if (refusal !== undefined) return respondProblem(http, refusal);
-    const stream = this.#streams.get(key) ?? this.#open(key, subject);
-    const page = this.#pages.add(http, stream, (closed) => this.#leave(stream, closed));
+    const stream = this.#streams.get(key) ?? this.#openStream(key, subject);
+    const page = this.#pages.add(http, stream, (closed) => this.#unsubscribe(stream, closed));
     stream.pages.add(page);
-    stream.joining.set(page, this.#rounds);
+    stream.joining.set(page, this.#roundNumber);
     this.#hasNewPages = true;
     // Wake the front-end's timer, which may be idle, so that the first event is sent promptly.
     return this.#context.replicas.requestFlush();
@@ -95,7 +95,7 @@ export class LiveStreams implements BackgroundHooks {
     this.#pages.tick(nowMs);
     const isUpdate = nowMs >= this.#updateAtMs;
     if (this.#streams.size === 0 || this.#isInRound || !(isUpdate || this.#hasNewPages)) return;
-    void this.#round(isUpdate);
+    void this.#runRound(isUpdate);
   }
 
   setDraining(isDraining: boolean): void {
@@ -113,38 +113,38 @@ export class LiveStreams implements BackgroundHooks {
       { name: "bazaar_live_pages", value: this.#pages.size },
       { name: "bazaar_live_pages_max", value: this.#pagesMax },
       { name: "bazaar_live_streams", value: this.#streams.size },
-      { name: "bazaar_live_reads_total", value: this.#reads },
+      { name: "bazaar_live_reads_total", value: this.#readCount },
       { name: "bazaar_live_events_total", value: events },
       { name: "bazaar_live_slow_pages_total", value: dropped },
-      ...Object.entries(this.#refusals).map(([limit, value]) => {
+      ...Object.entries(this.#refusalCounts).map(([limit, value]) => {
         return { name: "bazaar_live_refusals_total", labels: { limit }, value };
       }),
     ];
   }
 
-  #refusal(key: string): Problem | undefined {
+  #checkCapacity(key: string): Problem | undefined {
     if (this.#isStopped) return stoppingProblem;
     if (this.#pages.size >= this.#pagesMax) {
-      this.#refusals.pages++;
+      this.#refusalCounts.pages++;
       return limitReachedProblem(`This front-end sends live stock to ${this.#pagesMax} pages`);
     }
     if (this.#streams.size < liveLimits.streams || this.#streams.has(key)) return undefined;
-    this.#refusals.streams++;
+    this.#refusalCounts.streams++;
     return limitReachedProblem(
       `This front-end sends the live stock of ${liveLimits.streams} different items and products`,
     );
   }
 
-  #open(key: string, subject: WatchTarget): Stream {
-    const stream: Stream = {
+  #openStream(key: string, subject: WatchTarget): StockStream {
+    const stream: StockStream = {
       ...{ key, subject, pages: new Set(), joining: new Map() },
-      ...{ stock: undefined, atLeast: firstPosition, isStale: false, event: lastEvent },
+      ...{ stock: undefined, atLeast: firstPosition, isStale: false, event: endOfStreamEvent },
     };
     this.#streams.set(key, stream);
     return stream;
   }
 
-  #leave(stream: Stream, page: Page): void {
+  #unsubscribe(stream: StockStream, page: WatchingPage): void {
     stream.pages.delete(page);
     stream.joining.delete(page);
     if (stream.pages.size === 0) this.#streams.delete(stream.key);
@@ -154,15 +154,15 @@ export class LiveStreams implements BackgroundHooks {
    * Runs one round of stock updates. Unless `isUpdate` is set, it only serves new subscribers, and rereads no existing
    * stream.
    */
-  async #round(isUpdate: boolean): Promise<void> {
+  async #runRound(isUpdate: boolean): Promise<void> {
     const { lease, barriers, now } = this.#context;
     this.#isInRound = true;
     this.#hasNewPages = false;
-    this.#rounds++;
+    this.#roundNumber++;
     const startedMs = now();
-    const [at, outdated] = await new Promise<[Position | undefined, Stream[]]>((resolve) => {
+    const [at, outdated] = await new Promise<[Position | undefined, StockStream[]]>((resolve) => {
       const begin = (isLeased: boolean) => (current: Position | undefined) =>
-        resolve([current, this.#showUnchanged(current, isLeased, isUpdate)]);
+        resolve([current, this.#publishUnchangedStreams(current, isLeased, isUpdate)]);
       lease.whenCurrent(startedMs, begin(true), () =>
         barriers.getPosition(startedMs + liveLimits.staleAfterMs, begin(false)),
       );
@@ -172,7 +172,7 @@ export class LiveStreams implements BackgroundHooks {
     const queue = outdated.sort((a, b) => (a.stock?.oldest ?? 0) - (b.stock?.oldest ?? 0)).values();
     const deadlineMs = now() + liveLimits.staleAfterMs;
     const readQueued = async (): Promise<void> => {
-      for (const stream of queue) await this.#read(stream, at, deadlineMs);
+      for (const stream of queue) await this.#readStreamStock(stream, at, deadlineMs);
     };
     await Promise.all(outdated.slice(0, liveLimits.concurrentReads).map(readQueued));
     this.#isInRound = false;
@@ -185,74 +185,78 @@ export class LiveStreams implements BackgroundHooks {
    * Publishes the streams whose stock is known to be current at position `at`, and returns the streams that must be
    * reread.
    */
-  #showUnchanged(at: Position | undefined, isLeased: boolean, isUpdate: boolean): Stream[] {
+  #publishUnchangedStreams(at: Position | undefined, isLeased: boolean, isUpdate: boolean): StockStream[] {
     const { lease } = this.#context;
-    const outdated: Stream[] = [];
+    const outdated: StockStream[] = [];
     for (const stream of this.#streams.values()) {
       const { stock, subject } = stream;
       if (stock === undefined) outdated.push(stream);
-      else if (at === undefined) this.#show(stream, stock, true);
+      else if (at === undefined) this.#publishStock(stream, stock, true);
       else if (
         stock.oldest >= at ||
         (isLeased && lease.cache.isUnchanged(stock.oldest, stock.dependencies, subject.kind === "product"))
       )
-        this.#show(stream, stock, false);
+        this.#publishStock(stream, stock, false);
       else if (isUpdate) outdated.push(stream);
     }
     return outdated;
   }
 
   /** Reads a stream's stock. `at` is undefined if no leader answers; any state is then accepted, and marked stale. */
-  async #read(stream: Stream, at: Position | undefined, deadlineMs: number): Promise<void> {
+  async #readStreamStock(stream: StockStream, at: Position | undefined, deadlineMs: number): Promise<void> {
     const { replicas, now } = this.#context;
     if (stream.pages.size === 0) return;
     const atLeast = position(Math.max(at ?? firstPosition, stream.atLeast));
     const isInTime = now() < deadlineMs;
-    if (isInTime) this.#reads++;
+    if (isInTime) this.#readCount++;
     const stock = isInTime ? await readStock(replicas, stream.subject, atLeast, deadlineMs) : undefined;
     stream.atLeast = stock?.newest ?? stream.atLeast;
-    if (stock?.items !== undefined) this.#show(stream, stock, at === undefined);
-    else if (stock !== undefined && at !== undefined) this.#finish(stream);
-    else if (stream.stock !== undefined) this.#show(stream, stream.stock, true);
-    else for (const page of this.#takeJoining(stream)) this.#pages.refuse(page, stockUnavailable);
+    if (stock?.items !== undefined) this.#publishStock(stream, stock, at === undefined);
+    else if (stock !== undefined && at !== undefined) this.#endStream(stream);
+    else if (stream.stock !== undefined) this.#publishStock(stream, stream.stock, true);
+    else for (const page of this.#takeWaitingPages(stream)) this.#pages.refuse(page, stockUnavailableProblem);
   }
 
-  #show(stream: Stream, stock: Stock, isStale: boolean): void {
+  #publishStock(stream: StockStream, stock: StockSnapshot, isStale: boolean): void {
     if (stock.items !== stream.stock?.items || isStale !== stream.isStale)
-      this.#publish(stream, eventOf(`{"items":${stock.items}${isStale ? ',"stale":true' : ""}}`));
+      this.#broadcastEvent(stream, encodeEvent(`{"items":${stock.items}${isStale ? ',"stale":true' : ""}}`));
     stream.stock = stock;
     stream.isStale = isStale;
-    for (const page of this.#takeJoining(stream))
-      this.#pages.begin(page, this.#headers(page, stock.oldest, isStale));
+    for (const page of this.#takeWaitingPages(stream))
+      this.#pages.begin(page, this.#replyHeaders(page, stock.oldest, isStale));
   }
 
-  #headers({ http }: Page, at: Position, isStale: boolean): string[] {
-    return withPosition(uncachedHeaders(this.#context, http, isStale), at);
+  #replyHeaders({ http }: WatchingPage, at: Position, isStale: boolean): string[] {
+    return addPositionHeader(uncachedHeaders(this.#context, http, isStale), at);
   }
 
   /** Ends a stream whose item or product does not exist, or no longer exists. */
-  #finish(stream: Stream): void {
-    for (const page of this.#takeJoining(stream))
-      this.#pages.refuse(page, notFound(stream.subject), this.#headers(page, stream.atLeast, false));
+  #endStream(stream: StockStream): void {
+    for (const page of this.#takeWaitingPages(stream))
+      this.#pages.refuse(
+        page,
+        targetNotFoundProblem(stream.subject),
+        this.#replyHeaders(page, stream.atLeast, false),
+      );
     // Subscribers who connected during this round keep waiting: the item may have been created just before they
     // connected.
     stream.stock = undefined;
-    this.#publish(stream, lastEvent);
+    this.#broadcastEvent(stream, endOfStreamEvent);
   }
 
-  #publish(stream: Stream, event: Uint8Array): void {
+  #broadcastEvent(stream: StockStream, event: Uint8Array): void {
     stream.event = event;
-    for (const page of stream.pages) this.#pages.update(page);
+    for (const page of stream.pages) this.#pages.scheduleWrite(page);
   }
 
   /**
    * Removes and returns the waiting subscribers who connected before this round began. Only for them is the round's
    * result sure to include every change that they may already know of.
    */
-  #takeJoining({ joining }: Stream): readonly Page[] {
-    const pages: Page[] = [];
+  #takeWaitingPages({ joining }: StockStream): readonly WatchingPage[] {
+    const pages: WatchingPage[] = [];
     for (const [page, round] of joining) {
-      if (round === this.#rounds) break;
+      if (round === this.#roundNumber) break;
       joining.delete(page);
       pages.push(page);
     }

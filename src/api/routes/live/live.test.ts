@@ -3,25 +3,25 @@ import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../../lib/assert.ts";
 import {
-  raw,
+  sendRaw,
   stocks,
   type WorldOptions,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 import { addKey, bearer, localTokenHeaders, setAccess } from "../access/access.test-support.ts";
 import { liveLimits } from "./limits.ts";
-import { openPage, stockOf } from "./page.test-support.ts";
+import { openLiveStream, stockEvent } from "./page.test-support.ts";
 
 Object.assign(liveLimits, { updateMs: 20, checkMs: 20, staleAfterMs: 30_000 });
 
-const leased: WorldOptions = {
+const leasedOptions: WorldOptions = {
   cache: 64,
   prepare: ({ leases }) => {
     leases.remainingMs = 60_000;
   },
 };
 
-async function shopWithRare(t: TestContext, options?: WorldOptions) {
+async function startShopWithRareItem(t: TestContext, options?: WorldOptions) {
   const shop = await shopFor(t, options);
   const { url, frontend, replicas } = shop.world;
   await shop.add("Rare", { quantity: 5 });
@@ -30,7 +30,8 @@ async function shopWithRare(t: TestContext, options?: WorldOptions) {
   return {
     ...shop,
     leader: present(replicas.at(-1), "a replica"),
-    watch: (query: string, headers?: Record<string, string>) => openPage(`${url}/live?${query}`, headers),
+    watch: (query: string, headers?: Record<string, string>) =>
+      openLiveStream(`${url}/live?${query}`, headers),
     buy: (name: string, quantity = 1) => shop.ok("POST /orders", { name, quantity }),
     metric,
     async untilMetric(name: string, value: number): Promise<void> {
@@ -41,36 +42,39 @@ async function shopWithRare(t: TestContext, options?: WorldOptions) {
 
 describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_000 }, () => {
   for (const [how, options] of [
-    ["with a lease", leased],
+    ["with a lease", leasedOptions],
     ["without a lease", {}],
   ] as const) {
     test(`the stream sends a new event when the watched item is ordered or held, ${how}`, async (t) => {
-      const { watch, buy, ok } = await shopWithRare(t, options);
+      const { watch, buy, ok } = await startShopWithRareItem(t, options);
       const page = await watch("name=rare");
-      assert.deepEqual(await page.next(), stockOf("Rare", 5));
+      assert.deepEqual(await page.next(), stockEvent("Rare", 5));
       await buy("Rare");
-      assert.deepEqual(await page.next(), stockOf("Rare", 4));
+      assert.deepEqual(await page.next(), stockEvent("Rare", 4));
       await buy("FishCo");
       await ok("POST /holds", { name: "Rare", quantity: 3, customer: "ann" });
-      assert.deepEqual(await (await watch("name=Rare")).next(), stockOf("Rare", 1, 3));
-      assert.deepEqual(await page.next(), stockOf("Rare", 1, 3));
+      assert.deepEqual(await (await watch("name=Rare")).next(), stockEvent("Rare", 1, 3));
+      assert.deepEqual(await page.next(), stockEvent("Rare", 1, 3));
     });
 
     test(`a bundle's stream reflects the stock and the holds of its components, ${how}`, async (t) => {
-      const { watch, buy, ok, add } = await shopWithRare(t, options);
+      const { watch, buy, ok, add } = await startShopWithRareItem(t, options);
       await add("Pair", { uses: [{ name: "Rare", units: 2 }] });
       await add("Signed", { quantity: 2, uses: [{ name: "Rare" }] });
       const [pair, signed] = [await watch("name=Pair"), await watch("name=Signed")];
-      assert.deepEqual([await pair.next(), await signed.next()], [stockOf("Pair", 2), stockOf("Signed", 2)]);
+      assert.deepEqual(
+        [await pair.next(), await signed.next()],
+        [stockEvent("Pair", 2), stockEvent("Signed", 2)],
+      );
       await buy("Rare", 2);
-      assert.deepEqual(await pair.next(), stockOf("Pair", 1));
+      assert.deepEqual(await pair.next(), stockEvent("Pair", 1));
       await ok("POST /holds", { name: "Pair", quantity: 1 });
-      assert.deepEqual(await pair.next(), stockOf("Pair", 0, 1));
-      assert.deepEqual(await signed.next(), stockOf("Signed", 1, 1));
+      assert.deepEqual(await pair.next(), stockEvent("Pair", 0, 1));
+      assert.deepEqual(await signed.next(), stockEvent("Signed", 1, 1));
     });
 
     test(`a product's stream follows its variants as they are added and retired, ${how}`, async (t) => {
-      const { world, watch, buy, ok, add, refused } = await shopWithRare(t, options);
+      const { world, watch, buy, ok, add, refused } = await startShopWithRareItem(t, options);
       // Limit each reply to one row, so that a product's variants take several reads.
       world.market.rowsMax = 1;
       const variant = (size: string, available: number) => {
@@ -96,10 +100,10 @@ describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_0
   }
 
   test("the stream shows a retired item as having 0 units, and ends when the item is renamed", async (t) => {
-    const { watch, ok, refused, untilMetric } = await shopWithRare(t, leased);
+    const { watch, ok, refused, untilMetric } = await startShopWithRareItem(t, leasedOptions);
     const page = await watch("name=Rare");
     await ok("PATCH /stocks/Rare", { retired: true });
-    await page.until(stockOf("Rare", 0));
+    await page.until(stockEvent("Rare", 0));
     await ok("PATCH /stocks/Rare", { name: "Common" });
     assert.deepEqual([await page.next(), await page.next()], [{ items: [] }, undefined]);
     await refused("item-not-found", "GET /live?name=Rare");
@@ -107,14 +111,14 @@ describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_0
   });
 
   test("all browsers that watch the same item share one read, and changes of other items cause no read", async (t) => {
-    const { watch, buy, metric, untilMetric, leader } = await shopWithRare(t, leased);
+    const { watch, buy, metric, untilMetric, leader } = await startShopWithRareItem(t, leasedOptions);
     while (leader.leases.acknowledgements === 0) await buy("FishCo");
     const pages = await Promise.all(["Rare", "rare", "RARE"].map((name) => watch(`name=${name}`)));
     await buy("FishCo");
     pages.push(await watch("name=Rare"));
     assert.deepEqual([metric("pages"), metric("streams"), metric("reads_total")], [4, 1, 1]);
     await buy("Rare");
-    for (const page of pages) await page.until(stockOf("Rare", 4));
+    for (const page of pages) await page.until(stockEvent("Rare", 4));
     assert.deepEqual([metric("reads_total"), metric("events_total")], [2, 8]);
     for (const page of pages) page.close();
     await untilMetric("streams", 0);
@@ -122,22 +126,22 @@ describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_0
   });
 
   test("the stream never goes back to older stock figures from a lagging replica", async (t) => {
-    const { world, watch, buy } = await shopWithRare(t, { replicas: 2 });
+    const { world, watch, buy } = await startShopWithRareItem(t, { replicas: 2 });
     const { market, replicas } = world;
     const page = await watch("name=Rare");
-    assert.deepEqual(await page.next(), stockOf("Rare", 5));
+    assert.deepEqual(await page.next(), stockEvent("Rare", 5));
     const [oldPosition, oldRows] = [market.position, market.rows({ kind: "item", item: "Rare" })];
     const rows = market.rows.bind(market);
     market.rows = (query, at) => (query.kind === "item" && at === oldPosition ? oldRows : rows(query, at));
-    present(replicas[0], "a follower").standsAt = oldPosition;
+    present(replicas[0], "a follower").laggingPosition = oldPosition;
     for (let left = 4; left >= 0; left--) {
       await buy("Rare");
-      assert.deepEqual(await page.next(), stockOf("Rare", left));
+      assert.deepEqual(await page.next(), stockEvent("Rare", left));
     }
   });
 
   test("an anonymous caller's stream ends when the market becomes private, and an API key's stream ends when the key is revoked", async (t) => {
-    const { world, watch, refused, send } = await shopWithRare(t, leased);
+    const { world, watch, refused, send } = await startShopWithRareItem(t, leasedOptions);
     const [kept, revoked] = [await addKey(world, "checkout"), await addKey(world, "read")];
     const [stranger, ofKept, ofRevoked] = [
       await watch("name=Rare"),
@@ -147,16 +151,16 @@ describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_0
     await setAccess(world, { kind: "private" });
     const revoking = send(`DELETE /keys/${revoked.id}`, undefined, localTokenHeaders);
     for (const page of [stranger, ofRevoked])
-      assert.deepEqual([await page.next(), await page.next()], [stockOf("Rare", 5), undefined]);
+      assert.deepEqual([await page.next(), await page.next()], [stockEvent("Rare", 5), undefined]);
     await refused("unauthorized", "GET /live?name=Rare");
     await send("POST /orders", { name: "Rare", quantity: 1 }, localTokenHeaders);
-    await ofKept.until(stockOf("Rare", 4));
+    await ofKept.until(stockEvent("Rare", 4));
     await revoking;
   });
 
   test("the stream's reply has CORS, no-store and no-buffering headers, and a HEAD request gets no body", async (t) => {
     const origin = "https://shop.example";
-    const { world, watch } = await shopWithRare(t, { allowedOrigins: [origin] });
+    const { world, watch } = await startShopWithRareItem(t, { allowedOrigins: [origin] });
     assert.partialDeepStrictEqual((await watch("name=Rare", { origin })).reply.headers, {
       "access-control-allow-origin": origin,
       "cache-control": "no-store",
@@ -164,13 +168,13 @@ describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_0
       "transfer-encoding": "chunked",
       connection: "close",
     });
-    const head = (name: string) => raw(world.port, `HEAD /live?name=${name} HTTP/1.1\r\nHost: a\r\n\r\n`);
+    const head = (name: string) => sendRaw(world.port, `HEAD /live?name=${name} HTTP/1.1\r\nHost: a\r\n\r\n`);
     assert.match(await head("Rare"), /^HTTP\/1.1 200 .*text\/event-stream.*\r\n\r\n$/s);
     assert.match(await head("Nothing"), /^HTTP\/1.1 404 /);
   });
 
   test("GET /live answers 400 unless it has exactly one of the parameters `name` and `product`", async (t) => {
-    const { refused } = await shopWithRare(t);
+    const { refused } = await startShopWithRareItem(t);
     for (const query of ["", "name=", "name=Rare&product=Air", "name=Rare&name=FishCo", "item=Rare"])
       await refused("malformed", `GET /live?${query}`);
   });
@@ -178,15 +182,15 @@ describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_0
   test("if a market serves its items at /live, the stream is still available at /api/-/live", async (t) => {
     const { world, ok } = await shopFor(t, { config: { market: { ...stocks, resource: "live" } } });
     assert.equal((await ok("GET /live?limit=1")).length, 1);
-    const page = await openPage(`${world.url}/api/-/live?name=FishCo`);
-    assert.deepEqual(await page.next(), stockOf("FishCo", 1_000));
+    const page = await openLiveStream(`${world.url}/api/-/live?name=FishCo`);
+    assert.deepEqual(await page.next(), stockEvent("FishCo", 1_000));
   });
 
   test("ends all streams when the front-end stops", async (t) => {
-    const { world, watch } = await shopWithRare(t, leased);
+    const { world, watch } = await startShopWithRareItem(t, leasedOptions);
     const page = await watch("name=Rare");
     const stopped = world.frontend.stop();
-    assert.deepEqual([await page.next(), await page.next()], [stockOf("Rare", 5), undefined]);
+    assert.deepEqual([await page.next(), await page.next()], [stockEvent("Rare", 5), undefined]);
     await stopped;
   });
 });

@@ -6,10 +6,10 @@
 
 import { randomInt } from "node:crypto";
 import { clientEndedEvent } from "../../http/request/abandoned-request.ts";
-import { type AccessRule, allowStaff, isPublicCaller, visitors } from "../../http/request/caller.ts";
+import { type AccessRule, allowStaff, allowVisitors, isPublicCaller } from "../../http/request/caller.ts";
 import { cacheControl, type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
 import { httpLimits } from "../../http/request/limits.ts";
-import { countDuration } from "../../http/request/metrics.ts";
+import { recordReplyDuration } from "../../http/request/metrics.ts";
 import type { Problem } from "../../http/request/problem.ts";
 import { liveLimits } from "./limits.ts";
 
@@ -20,24 +20,24 @@ export interface PageEventSource {
   readonly event: Uint8Array;
 }
 
-export interface Page {
+export interface WatchingPage {
   readonly http: NodeHttpContext;
   readonly source: PageEventSource;
   /** Who may see the events. A stream that may include hidden items ends for anonymous callers once the market requires keys. */
   readonly allow: AccessRule;
-  readonly onClosed: (page: Page) => void;
+  readonly onClosed: (page: WatchingPage) => void;
   /** The response headers to send. Set by `begin`, and cleared once they are written. */
   headers: string[] | undefined;
   sent: Uint8Array | undefined;
   writtenMs: number;
 }
 
-export const eventOf = (json: string): Uint8Array => Buffer.from(`data: ${json}\n\n`);
+export const encodeEvent = (json: string): Uint8Array => Buffer.from(`data: ${json}\n\n`);
 
 /** The event that ends a stream: the connection is closed after it is sent. */
-export const lastEvent = eventOf('{"items":[]}');
+export const endOfStreamEvent = encodeEvent('{"items":[]}');
 
-const heartbeat = Buffer.from(":\n\n");
+const heartbeatComment = Buffer.from(":\n\n");
 
 export class OpenPages {
   readonly counts = { events: 0, dropped: 0 };
@@ -47,15 +47,15 @@ export class OpenPages {
    */
   endsStreams = false;
   readonly #now: () => number;
-  readonly #pages = new Set<Page>();
+  readonly #pages = new Set<WatchingPage>();
   /**
    * The connections waiting to be written to: those that need their first event, which go first, and those that need an
    * update.
    */
-  readonly #beginning = new Set<Page>();
-  readonly #due = new Set<Page>();
+  readonly #awaitingFirstEvent = new Set<WatchingPage>();
+  readonly #awaitingUpdate = new Set<WatchingPage>();
   #isWriting = false;
-  #checkAtMs = 0;
+  #nextCheckAtMs = 0;
 
   constructor(now: () => number) {
     this.#now = now;
@@ -69,9 +69,9 @@ export class OpenPages {
    * Registers a connection. Nothing is sent until `begin` or `refuse`. `onClosed` is called once, whichever side closes
    * it.
    */
-  add(http: NodeHttpContext, source: PageEventSource, onClosed: Page["onClosed"]): Page {
-    const allow = isPublicCaller(http.caller) ? visitors : allowStaff;
-    const page: Page = {
+  add(http: NodeHttpContext, source: PageEventSource, onClosed: WatchingPage["onClosed"]): WatchingPage {
+    const allow = isPublicCaller(http.caller) ? allowVisitors : allowStaff;
+    const page: WatchingPage = {
       http,
       source,
       allow,
@@ -88,32 +88,32 @@ export class OpenPages {
     return page;
   }
 
-  begin(page: Page, headers: string[]): void {
+  begin(page: WatchingPage, headers: string[]): void {
     page.headers = headers;
-    this.#enqueue(this.#beginning, page);
+    this.#enqueue(this.#awaitingFirstEvent, page);
   }
 
   /** Answers a connection with an error instead of a stream. Only valid before anything has been sent on it. */
-  refuse(page: Page, why: Problem, headers?: string[]): void {
+  refuse(page: WatchingPage, why: Problem, headers?: string[]): void {
     if (this.#remove(page)) respondProblem(page.http, why, headers);
   }
 
   /** Schedules a write to this connection, because its stream has a new event or it needs a heartbeat. */
-  update(page: Page): void {
-    if (page.sent !== undefined) this.#enqueue(this.#due, page);
+  scheduleWrite(page: WatchingPage): void {
+    if (page.sent !== undefined) this.#enqueue(this.#awaitingUpdate, page);
   }
 
   tick(nowMs: number): void {
-    if (nowMs < this.#checkAtMs) return;
-    this.#checkAtMs = nowMs + liveLimits.checkMs;
+    if (nowMs < this.#nextCheckAtMs) return;
+    this.#nextCheckAtMs = nowMs + liveLimits.checkMs;
     for (const page of this.#pages) {
       if (page.sent === undefined) continue;
       const silentMs = nowMs - page.writtenMs;
-      if (isBlocked(page) && silentMs >= httpLimits.unreadReplyMs) {
+      if (isWriteBlocked(page) && silentMs >= httpLimits.unreadReplyMs) {
         this.counts.dropped++;
         this.#drop(page);
       } else if (page.sent !== page.source.event || silentMs >= liveLimits.heartbeatMs || this.#mustEnd(page))
-        this.update(page);
+        this.scheduleWrite(page);
     }
   }
 
@@ -125,7 +125,7 @@ export class OpenPages {
     }
   }
 
-  #enqueue(queue: Set<Page>, page: Page): void {
+  #enqueue(queue: Set<WatchingPage>, page: WatchingPage): void {
     queue.add(page);
     if (this.#isWriting) return;
     this.#isWriting = true;
@@ -134,7 +134,7 @@ export class OpenPages {
 
   readonly #writeSlice = (): void => {
     const untilMs = this.#now() + liveLimits.sliceMs;
-    for (const queue of [this.#beginning, this.#due]) {
+    for (const queue of [this.#awaitingFirstEvent, this.#awaitingUpdate]) {
       for (const page of queue) {
         queue.delete(page);
         this.#write(page);
@@ -146,12 +146,12 @@ export class OpenPages {
     this.#isWriting = false;
   };
 
-  #write(page: Page): void {
+  #write(page: WatchingPage): void {
     const { http, source, headers } = page;
     const { request, response, caller } = http;
     if (headers === undefined) {
       if (this.#mustEnd(page)) return this.#end(page);
-      if (isBlocked(page)) return undefined;
+      if (isWriteBlocked(page)) return undefined;
     } else {
       const lacking = caller.lacks(page.allow);
       if (lacking !== undefined) return this.refuse(page, lacking);
@@ -161,43 +161,43 @@ export class OpenPages {
     request.socket.cork();
     if (headers !== undefined) writeHead(http, headers);
     const isNew = page.sent !== source.event;
-    response.write(isNew ? source.event : heartbeat);
+    response.write(isNew ? source.event : heartbeatComment);
     request.socket.uncork();
     if (isNew) this.counts.events++;
     page.headers = undefined;
     page.sent = source.event;
     page.writtenMs = this.#now();
-    if (source.event !== lastEvent && request.method !== "HEAD") return undefined;
+    if (source.event !== endOfStreamEvent && request.method !== "HEAD") return undefined;
     this.#remove(page);
     return void response.end();
   }
 
-  #mustEnd(page: Page): boolean {
+  #mustEnd(page: WatchingPage): boolean {
     return this.endsStreams || !mayWatch(page);
   }
 
-  #end(page: Page): void {
-    if (isBlocked(page)) this.#drop(page);
+  #end(page: WatchingPage): void {
+    if (isWriteBlocked(page)) this.#drop(page);
     else if (this.#remove(page)) page.http.response.end();
   }
 
-  #drop(page: Page): void {
+  #drop(page: WatchingPage): void {
     if (this.#remove(page)) page.http.request.socket.destroy();
   }
 
-  #remove(page: Page): boolean {
+  #remove(page: WatchingPage): boolean {
     if (!this.#pages.delete(page)) return false;
-    this.#beginning.delete(page);
-    this.#due.delete(page);
+    this.#awaitingFirstEvent.delete(page);
+    this.#awaitingUpdate.delete(page);
     page.onClosed(page);
     return true;
   }
 }
 
 /** Whether part of the last write is still waiting for the operating system, because the client is not reading. */
-const isBlocked = ({ http }: Page): boolean => http.response.writableLength > 0;
+const isWriteBlocked = ({ http }: WatchingPage): boolean => http.response.writableLength > 0;
 
-function mayWatch({ http: { caller }, allow }: Page): boolean {
+function mayWatch({ http: { caller }, allow }: WatchingPage): boolean {
   const { expiresMs } = caller;
   return caller.lacks(allow) === undefined && (expiresMs === undefined || Date.now() < expiresMs);
 }
@@ -207,7 +207,7 @@ function mayWatch({ http: { caller }, allow }: Page): boolean {
  * connection would delimit it, because Python's `iter_lines` would otherwise wait for a full buffer.
  */
 function writeHead({ response, metrics, route, startedMs, now }: NodeHttpContext, headers: string[]): void {
-  countDuration(metrics, route, now() - startedMs);
+  recordReplyDuration(metrics, route, now() - startedMs);
   // Without `x-accel-buffering: no`, nginx would hold events back until its buffer is full.
   headers.push("cache-control", cacheControl, "content-type", eventStreamType, "x-accel-buffering", "no");
   response.writeHead(200, headers);

@@ -18,7 +18,7 @@ export interface TestPage {
   close(): void;
 }
 
-async function* eventsOf(reply: IncomingMessage): AsyncGenerator<LiveEvent, undefined> {
+async function* parseEvents(reply: IncomingMessage): AsyncGenerator<LiveEvent, undefined> {
   let text = "";
   for await (const chunk of reply.setEncoding("utf8")) {
     const blocks = (text + chunk).split("\n\n");
@@ -29,10 +29,10 @@ async function* eventsOf(reply: IncomingMessage): AsyncGenerator<LiveEvent, unde
 }
 
 /** Waits for the response to a request, asserts that it is an event stream, and returns a client that reads it. */
-export async function pageOf(request: ClientRequest): Promise<TestPage> {
+export async function readEventStream(request: ClientRequest): Promise<TestPage> {
   const [reply] = (await once(request, "response")) as [IncomingMessage];
   assert.deepEqual([reply.statusCode, reply.headers["content-type"]], [200, "text/event-stream"]);
-  const events = eventsOf(reply);
+  const events = parseEvents(reply);
   const next = async (): Promise<LiveEvent | undefined> => (await events.next()).value;
   return {
     reply,
@@ -45,10 +45,10 @@ export async function pageOf(request: ClientRequest): Promise<TestPage> {
   };
 }
 
-export const openPage = (url: string, headers: Record<string, string> = {}): Promise<TestPage> =>
-  pageOf(get(url, { agent: false, headers }));
+export const openLiveStream = (url: string, headers: Record<string, string> = {}): Promise<TestPage> =>
+  readEventStream(get(url, { agent: false, headers }));
 
 /** Builds the expected stock event for a single item. */
-export const stockOf = (name: string, available: number, held = 0): LiveEvent => ({
+export const stockEvent = (name: string, available: number, held = 0): LiveEvent => ({
   items: [{ name, available, held }],
 });

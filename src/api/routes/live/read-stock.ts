@@ -5,7 +5,7 @@
 
 import { present } from "../../../lib/assert.ts";
 import type { ItemId, Position } from "../../../lib/units.ts";
-import { ownQuantity, stocksTaken } from "../../../market/items/item-stock.ts";
+import { ownQuantity, stocksTakenPerUnit } from "../../../market/items/item-stock.ts";
 import { isHidden, isRetired } from "../../../market/items/item-table.ts";
 import { type ItemRow, itemsTable } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -21,7 +21,7 @@ export interface WatchTarget {
   readonly isPublic: boolean;
 }
 
-export interface Stock {
+export interface StockSnapshot {
   /** The JSON for the event's `items`, or undefined if no visible item matches. */
   readonly items: string | undefined;
   /** The items whose changes invalidate this result. */
@@ -37,7 +37,7 @@ export async function readStock(
   { kind, name, isPublic }: WatchTarget,
   atLeast: Position,
   deadlineMs: number,
-): Promise<Stock | undefined> {
+): Promise<StockSnapshot | undefined> {
   let oldest: Position | undefined;
   let newest = atLeast;
   /** Reads all pages of a query. `queryAfter` builds the query for the next page from the rows read so far. */
@@ -97,7 +97,7 @@ export async function readStock(
  */
 function toEventItem(row: ItemRow, usedById: ReadonlyMap<ItemId, ItemRow>): object {
   const product = row.links?.product;
-  const stocks = stocksTaken(row).map(({ id, units }) => {
+  const stocks = stocksTakenPerUnit(row).map(({ id, units }) => {
     return { item: id === row.id ? row : present(usedById.get(id), "a used item"), units };
   });
   const allowedBy = (count: (item: ItemRow) => number): number =>

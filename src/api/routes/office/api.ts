@@ -15,9 +15,12 @@ import { string } from "../../http/schemas/replies.ts";
  */
 const pageFile = new URL("dist/office.html", programFolder);
 const pageHeaders = ["content-security-policy", "frame-ancestors 'none'", "referrer-policy", "no-referrer"];
-const notBuilt = problem("not-found", "The back office is not installed. In a checkout, run `npm ci`.");
+const notBuiltProblem = problem(
+  "not-found",
+  "The back office is not installed. In a checkout, run `npm ci`.",
+);
 
-let page: Promise<Buffer> | undefined;
+let cachedPage: Promise<Buffer> | undefined;
 
 export const api = featureApi({
   routes: [
@@ -28,12 +31,12 @@ export const api = featureApi({
       reply: { "text/html": string },
       errors: ["not-found"],
       handle({ http }) {
-        page ??= readFile(pageFile);
-        page.then(
+        cachedPage ??= readFile(pageFile);
+        cachedPage.then(
           (html) => respond(http, 200, html, [...pageHeaders], "text/html; charset=utf-8"),
           () => {
-            page = undefined;
-            respondProblem(http, notBuilt);
+            cachedPage = undefined;
+            respondProblem(http, notBuiltProblem);
           },
         );
       },

@@ -1,57 +1,64 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-const units = (quantity: number, more: object = {}) => [{ line: 0, quantity, ...more }];
-const key = { "idempotency-key": "once" };
+const firstLineUnits = (quantity: number, more: object = {}) => [{ line: 0, quantity, ...more }];
+const idempotencyHeader = { "idempotency-key": "once" };
 
-async function hoodies(t: TestContext, quantity = 120) {
+async function startHoodieShop(t: TestContext, quantity = 120) {
   const shop = await shopFor(t);
   await shop.ok("PATCH /item-defaults", { requiresShipping: true });
   for (const name of ["M", "L"]) await shop.add(name, { quantity, priceMinor: 2500, product: "Hoodie" });
   const buy = (lines: Record<string, number>, more: object = {}) =>
-    shop.ok("POST /orders", { ...linesOf(lines), customer: "ann", ...more });
+    shop.ok("POST /orders", { ...bodyWithLines(lines), customer: "ann", ...more });
   /** Returns an item's available, committed and on-hand units. */
   const shelf = async (name = "M") => {
     const item = await shop.ok(`GET /stocks/${name}`);
     return [item.quantity, item.committed, item.onHand];
   };
   const swap = (lines: Record<string, number>, more: object = {}, number = 0) =>
-    [`POST /orders/${number}/exchange`, { return: units(1), ...linesOf(lines), ...more }] as const;
+    [
+      `POST /orders/${number}/exchange`,
+      { return: firstLineUnits(1), ...bodyWithLines(lines), ...more },
+    ] as const;
   return { ...shop, buy, shelf, swap };
 }
 
 describe("shipping of orders", { concurrency: true }, () => {
   test("a stocktake that counts sold but unshipped units does not put them back on sale", async (t) => {
-    const { ok, refused, buy, shelf } = await hoodies(t);
+    const { ok, refused, buy, shelf } = await startHoodieShop(t);
     await buy({ M: 116 });
     await ok("PATCH /stocks/M", { onHand: 120, expected: 120 });
     assert.deepEqual(await shelf(), [4, 116, 120]);
     assert.equal((await ok("GET /changes?after=0")).at(-1).counted, true);
     await refused("insufficient-stock", "PATCH /stocks/M", { onHand: 115, expected: 120 });
-    const ship = ["POST /orders/0/fulfillments", { lines: units(16), tracking: "DHL 1" }, key] as const;
+    const ship = [
+      "POST /orders/0/fulfillments",
+      { lines: firstLineUnits(16), tracking: "DHL 1" },
+      idempotencyHeader,
+    ] as const;
     const first = await ok(...ship);
     assert.deepEqual(
       [await ok(...ship), first.fulfillment, await shelf()],
       [first, "partial", [4, 100, 104]],
     );
     await refused("stock-changed", "PATCH /stocks/M", { onHand: 120, expected: 120 });
-    await refused("fulfillment-too-large", "POST /orders/0/fulfillments", { lines: units(101) });
+    await refused("fulfillment-too-large", "POST /orders/0/fulfillments", { lines: firstLineUnits(101) });
     assert.equal((await ok("POST /orders/0/fulfillments")).fulfillment, "fulfilled");
     await refused("nothing-to-fulfill", "POST /orders/0/fulfillments");
     assert.deepEqual(await shelf(), [4, 0, 4]);
   });
 
   test("a fulfillment can be cancelled only once, and shipped units get back into stock only through a return", async (t) => {
-    const { ok, refused, buy, shelf } = await hoodies(t, 3);
+    const { ok, refused, buy, shelf } = await startHoodieShop(t, 3);
     await buy({ M: 3 });
     await ok("POST /orders/0/fulfillments");
     await ok("POST /orders/0/fulfillments/cancel", { id: 1 });
     await refused("fulfillment-not-found", "POST /orders/0/fulfillments/cancel", { id: 1 });
-    await ok("POST /orders/0/fulfillments", { lines: units(1) });
+    await ok("POST /orders/0/fulfillments", { lines: firstLineUnits(1) });
     await refused("order-fulfilled", "POST /orders/0/cancel");
-    await refused("return-ambiguous", "POST /orders/0/return", { lines: units(1) });
-    await ok("POST /orders/0/return", { lines: units(1, { fulfilled: true }) });
+    await refused("return-ambiguous", "POST /orders/0/return", { lines: firstLineUnits(1) });
+    await ok("POST /orders/0/return", { lines: firstLineUnits(1, { fulfilled: true }) });
     await refused("fulfillment-returned", "POST /orders/0/fulfillments/cancel", { id: 2 });
     assert.deepEqual(await shelf(), [1, 2, 3]);
     await ok("POST /orders/0/cancel");
@@ -59,7 +66,7 @@ describe("shipping of orders", { concurrency: true }, () => {
   });
 
   test("a sold bundle's components stay committed at their location until shipped, even if shipping is turned off for them later", async (t) => {
-    const { ok, add, buy, shelf } = await hoodies(t, 1);
+    const { ok, add, buy, shelf } = await startHoodieShop(t, 1);
     await ok("POST /locations", { name: "north" });
     await ok("PATCH /stocks/M", { location: "north", delta: 2 });
     const pair = await add("Pair", { uses: [{ name: "M", units: 2 }], requiresShipping: false });
@@ -72,7 +79,7 @@ describe("shipping of orders", { concurrency: true }, () => {
   });
 
   test("a large order accepts only a limited number of partial fulfillments and returns, but its remaining units can still be shipped", async (t) => {
-    const { ok, refused, add, shelf } = await hoodies(t);
+    const { ok, refused, add, shelf } = await startHoodieShop(t);
     const uses = Array.from({ length: 9 }, (_, i) => ({ name: `Part${i}`, units: 1 }));
     for (const { name } of uses) await add(name, { quantity: 2_000 });
     await add("Kit", { uses });
@@ -87,22 +94,22 @@ describe("shipping of orders", { concurrency: true }, () => {
     await refused("too-many-changes", "POST /orders/0/fulfillments", each(1));
     await refused("too-many-changes", "POST /orders/0/fulfillments/cancel", { id: 1 });
     await refused("out-of-range", "POST /orders/0/return", each(1, { fulfilled: false }));
-    await ok("POST /orders/0/return", { lines: units(8, { fulfilled: false }) });
+    await ok("POST /orders/0/return", { lines: firstLineUnits(8, { fulfilled: false }) });
     await ok("POST /orders/0/fulfillments");
     assert.deepEqual(await shelf("Part0"), [608, 0, 608]);
   });
 
   test("the CSV export of stock movements shows units being committed by an order and shipped by a fulfillment", async (t) => {
-    const { ok, buy, world } = await hoodies(t);
+    const { ok, buy, world } = await startHoodieShop(t);
     await buy({ M: 3 });
-    await ok("POST /orders/0/fulfillments", { lines: units(2) });
+    await ok("POST /orders/0/fulfillments", { lines: firstLineUnits(2) });
     const exported = await (await fetch(`${world.url}/changes?format=csv`)).text();
     assert.match(exported, /,note,committed\r\n/);
     assert.match(exported, /,order-placed,.*,3\r\n.*,order-fulfilled,\d+,M,,0,0,0,.*,-2\r\n$/);
   });
 
   test("an imported stock count includes sold but unshipped units, and the export of items lists them separately", async (t) => {
-    const { buy, shelf, world } = await hoodies(t);
+    const { buy, shelf, world } = await startHoodieShop(t);
     const load = async (body: string, query = "") => {
       const init = { method: "POST", headers: { "content-type": "text/csv" }, body };
       return (await world.get(`/stocks/import${query}`, init)).status;
@@ -128,7 +135,7 @@ describe("shipping of orders", { concurrency: true }, () => {
 });
 
 test("an order's refunds never add up to more than was paid, and a cancellation refunds exactly the rest", async (t) => {
-  const { ok, refused, buy } = await hoodies(t);
+  const { ok, refused, buy } = await startHoodieShop(t);
   await buy(
     { M: 2 },
     {
@@ -138,11 +145,14 @@ test("an order's refunds never add up to more than was paid, and a cancellation 
       ],
     },
   );
-  assert.equal((await ok("POST /orders/0/return", { lines: units(1) })).refundedMinor, 1250);
+  assert.equal((await ok("POST /orders/0/return", { lines: firstLineUnits(1) })).refundedMinor, 1250);
   for (const _ of [1, 2])
-    assert.equal((await ok("POST /orders/0/refunds", { refundMinor: 740 }, key)).refundedMinor, 1990);
+    assert.equal(
+      (await ok("POST /orders/0/refunds", { refundMinor: 740 }, idempotencyHeader)).refundedMinor,
+      1990,
+    );
   await refused("refund-too-large", "POST /orders/0/refunds", { refundMinor: 1001 });
-  await refused("refund-too-large", "POST /orders/0/return", { lines: units(1), refundMinor: 1001 });
+  await refused("refund-too-large", "POST /orders/0/return", { lines: firstLineUnits(1), refundMinor: 1001 });
   assert.partialDeepStrictEqual(await ok("POST /orders/0/cancel"), {
     refundMinor: 1000,
     refundedMinor: 2990,
@@ -152,21 +162,21 @@ test("an order's refunds never add up to more than was paid, and a cancellation 
 
 describe("exchanges", { concurrency: true }, () => {
   test("an exchange returns units and places the new order atomically, and each order refers to the other", async (t) => {
-    const { ok, refused, buy, shelf, swap } = await hoodies(t, 1);
+    const { ok, refused, buy, shelf, swap } = await startHoodieShop(t, 1);
     const metadata = { address: "1 High St" };
     await buy({ M: 1 }, { metadata, adjustments: [{ kind: "discount", amountMinor: -500 }] });
     await refused("insufficient-stock", ...swap({ L: 2 }));
     await refused("insufficient-stock", ...swap({ M: 1 }, { restock: false }));
     await refused("difference-changed", ...swap({ L: 1 }, { differenceMinor: -1 }));
     assert.deepEqual(await shelf(), [0, 1, 1]);
-    const order = await ok(...swap({ L: 1 }), key);
+    const order = await ok(...swap({ L: 1 }), idempotencyHeader);
     assert.partialDeepStrictEqual(order, {
       customer: "ann",
       metadata,
       exchange: { of: 0, creditMinor: 2000, differenceMinor: 500 },
     });
     assert.deepEqual(
-      [await ok(...swap({ L: 1 }), key), await shelf(), await shelf("L")],
+      [await ok(...swap({ L: 1 }), idempotencyHeader), await shelf(), await shelf("L")],
       [order, [1, 0, 1], [0, 1, 1]],
     );
     assert.equal((await ok("GET /orders/0")).returns[0].exchangedFor, 1);
@@ -177,7 +187,7 @@ describe("exchanges", { concurrency: true }, () => {
   });
 
   test("an exchange is checked against purchase limits by its net effect, also when the units go to another customer", async (t) => {
-    const { ok, refused, buy, swap } = await hoodies(t);
+    const { ok, refused, buy, swap } = await startHoodieShop(t);
     await ok("PATCH /product-groups/Hoodie", { maxPerCustomer: 1 });
     await buy({ M: 1 }, { reference: "pay-1", metadata: { address: "1 High St" } });
     await buy({ M: 1 }, { customer: "bob" });
@@ -190,7 +200,7 @@ describe("exchanges", { concurrency: true }, () => {
   });
 
   test("an exchange needs a waiting-room ticket only if it takes more of a sale's units than it returns", async (t) => {
-    const { ok, refused, buy, swap } = await hoodies(t);
+    const { ok, refused, buy, swap } = await startHoodieShop(t);
     await buy({ M: 1 });
     await buy({ FishCo: 1 });
     await ok("POST /sales", { name: "drop", products: ["Hoodie"], opensAt: "2030-01-01T00:00:00Z" });
@@ -200,7 +210,7 @@ describe("exchanges", { concurrency: true }, () => {
   });
 
   test("an exchange can take back the units that it returns, but no further units that a waiting list is waiting for", async (t) => {
-    const { ok, refused, buy, swap } = await hoodies(t, 1);
+    const { ok, refused, buy, swap } = await startHoodieShop(t, 1);
     await buy({ M: 1 });
     await ok("POST /waiting-list", { name: "M", customer: "bob" });
     await ok("PATCH /waiting-list/offers", { paused: true });
@@ -225,8 +235,8 @@ test("the metadata of an order or hold is hidden from strangers, and erased toge
     reference: "PRIVATE",
     metadata: { a: "PRIVATE" },
   };
-  const hold = await ok("POST /holds", body, key);
-  assert.deepEqual(await ok("POST /holds", body, key), hold);
+  const hold = await ok("POST /holds", body, idempotencyHeader);
+  assert.deepEqual(await ok("POST /holds", body, idempotencyHeader), hold);
   assert.equal((await ok(`PATCH /holds/${hold.id}`, { metadata: { b: "PRIVATE" } })).version, 1);
   await ok(`POST /holds/${hold.id}/confirm`, { reference: "pay-1" });
   const { metadata } = await ok("PATCH /orders/0", { metadata: { a: null, c: "PRIVATE" } });
@@ -235,7 +245,7 @@ test("the metadata of an order or hold is hidden from strangers, and erased toge
   await shop.refused("metadata-too-large", "PATCH /orders/0", { metadata: many }, { authorization });
   await ok("POST /orders/0/fulfillments", { tracking: "PRIVATE" });
   await ok("POST /orders/0/refunds", { refundMinor: 1, reference: "PRIVATE" });
-  await ok("POST /orders/0/exchange", { return: units(1), ...linesOf({ FishCo: 1 }) });
+  await ok("POST /orders/0/exchange", { return: firstLineUnits(1), ...bodyWithLines({ FishCo: 1 }) });
   await ok("POST /orders/0/cancel");
   assert.doesNotMatch(
     JSON.stringify([await shop.ok("GET /orders/0"), await shop.ok("GET /orders/1")]),
@@ -243,7 +253,10 @@ test("the metadata of an order or hold is hidden from strangers, and erased toge
   );
   for (let after: string | undefined = "0"; after !== undefined; )
     after = (await ok("POST /customers/forget", { customer: "ann", after })).next;
-  const seen = [await ok("PATCH /orders/0", { metadata: { d: "new" } }), await ok("POST /holds", body, key)];
+  const seen = [
+    await ok("PATCH /orders/0", { metadata: { d: "new" } }),
+    await ok("POST /holds", body, idempotencyHeader),
+  ];
   for (const path of ["orders", "changes?after=0", `holds/${hold.id}`]) seen.push(await ok(`GET /${path}`));
   assert.doesNotMatch(JSON.stringify(seen), /PRIVATE/);
 });

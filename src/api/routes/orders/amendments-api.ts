@@ -10,10 +10,10 @@ import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
 import { data, integer } from "../../http/schemas/replies.ts";
 import { metadataChangeField } from "./detail-fields.ts";
-import { lineUnits } from "./return-fields.ts";
+import { lineUnitsFields } from "./return-fields.ts";
 import { orderInPath, orderReply } from "./schemas.ts";
 
-export const counter = {
+export const orderChangeCounter = {
   name: "bazaar_order_changes_total",
   help: "Answered refunds, fulfilments and changes of metadata by outcome.",
 } as const;
@@ -30,7 +30,7 @@ const refundBody = convert(
     of: optional(
       describe("What it is for. By default all that is left, in proportion.", oneOfWords(...refundedParts)),
     ),
-    line: optional(describe("Instead of `of`: the line that it is for, from 0.", lineUnits.line)),
+    line: optional(describe("Instead of `of`: the line that it is for, from 0.", lineUnitsFields.line)),
     reference: optional(text),
     ...noteField,
   }),
@@ -49,7 +49,7 @@ export const api = featureApi({
         title: "OrderChange",
         examples: [{ metadata: { note: "Wrap it as a gift." } }],
       }),
-      changes: { commands: ["annotate-order"], counter },
+      changes: { commands: ["annotate-order"], counter: orderChangeCounter },
       handle(call) {
         const { note, metadata } = call.body;
         submit(call, { kind: "annotate-order", order: call.parameter, metadata }, { note });
@@ -63,7 +63,7 @@ export const api = featureApi({
         not: { required: ["of", "line"] },
         examples: [{ refundMinor: 1 }],
       }),
-      changes: { commands: ["refund"], counter },
+      changes: { commands: ["refund"], counter: orderChangeCounter },
       handle(call) {
         const { note, ...refund } = call.body;
         submit(call, { kind: "refund", order: call.parameter, ...refund }, { note });
@@ -77,7 +77,7 @@ export const api = featureApi({
         title: "RefundReversal",
         examples: [{ refundId: 1 }],
       }),
-      changes: { commands: ["reverse-refund"], counter },
+      changes: { commands: ["reverse-refund"], counter: orderChangeCounter },
       handle(call) {
         const { note, refundId } = call.body;
         submit(call, { kind: "reverse-refund", order: call.parameter, refundId }, { note });

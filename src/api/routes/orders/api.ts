@@ -6,25 +6,25 @@ import type { OrderHistory } from "../../../market/tables/rows.ts";
 import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators, allowScopesOrOpenMarket } from "../../http/request/caller.ts";
-import { reject } from "../../http/request/http-context.ts";
+import { rejectRequest } from "../../http/request/http-context.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
-import { countsOf } from "../../http/request/metrics.ts";
-import { mediaTypes, noteField, route, submit } from "../../http/route.ts";
+import { getChangeCounts } from "../../http/request/metrics.ts";
+import { noteField, replySchemasByMediaType, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
 import { freshnessParameters, parameter } from "../../http/schemas/url.ts";
-import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
-import { exportOptions, exportOrders, exportRefusal } from "./export-orders.ts";
-import { failedOrderEvents } from "./failed-order-events.ts";
+import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
+import { exportOrders, orderExportParameters, orderExportProblem } from "./export-orders.ts";
+import { createFailedOrderReporter } from "./failed-order-events.ts";
 import { batchBody, orderBody } from "./order-body.ts";
 import { OrderLists, orderFilters } from "./order-lists.ts";
 import { lookUpOrder } from "./order-reads.ts";
 import { placeBatch } from "./place-batch.ts";
 import { ordersProblem, orderTraits } from "./place-order.ts";
 import { orderRefusals } from "./refusals.ts";
-import { restock, writeOffUnlessRestocked } from "./restock.ts";
-import { eventSchemas, orderInPath, orderReply, placedOrder, secret } from "./schemas.ts";
+import { restockField, writeOffUnlessRestocked } from "./restock.ts";
+import { orderEventSchemas, orderInPath, orderReply, placedOrderReply, secret } from "./schemas.ts";
 
 export const orderCounter: ChangeCounter = {
   name: "bazaar_orders_total",
@@ -32,11 +32,14 @@ export const orderCounter: ChangeCounter = {
   done: "placed",
 };
 
-const sellNote = "An order of type `sell` may need the token: `--guard-sells`.";
+const sellOrderNote = "An order of type `sell` may need the token: `--guard-sells`.";
 
-function start(context: RouteContext) {
+function startOrderBackgroundWork(context: RouteContext) {
   const lists = new OrderLists(context, context.lease, context.pages);
-  const reportFailures = failedOrderEvents(countsOf(context.metrics, orderCounter), context.emit);
+  const reportFailures = createFailedOrderReporter(
+    getChangeCounts(context.metrics, orderCounter),
+    context.emit,
+  );
   return {
     lists,
     tick(nowMs: number): void {
@@ -46,17 +49,17 @@ function start(context: RouteContext) {
   };
 }
 
-const listReaders = { ...allowOperators("read", "checkout"), buyers: true } as const;
+const orderListAccess = { ...allowOperators("read", "checkout"), buyers: true } as const;
 
-const listRoute = route("GET /orders", {
+const listOrdersRoute = route("GET /orders", {
   summary:
     "List orders, newest first. A page may have fewer than `limit`, or none, although there are more: the list ends with the page that has no `next`. The scope `fulfill` allows only the export with `shipping=true`.",
-  allow: { ...listReaders, ...allowOperators("read", "checkout", "fulfill") },
+  allow: { ...orderListAccess, ...allowOperators("read", "checkout", "fulfill") },
   query: orderFilters,
   reply: page(orderReply),
-  handle(call, { lists }: ReturnType<typeof start>) {
-    const lacking = call.http.caller.lacks(listReaders);
-    return lacking === undefined ? lists.list(call) : reject(call.http, lacking);
+  handle(call, { lists }: ReturnType<typeof startOrderBackgroundWork>) {
+    const lacking = call.http.caller.lacks(orderListAccess);
+    return lacking === undefined ? lists.list(call) : rejectRequest(call.http, lacking);
   },
 });
 
@@ -73,37 +76,39 @@ function renderChangedOrder(
 }
 
 export const api = featureApi({
-  start,
+  start: startOrderBackgroundWork,
   routes: [
     route("POST /orders", {
-      summary: `Place an order: either all of its lines are executed or none. ${sellNote}`,
+      summary: `Place an order: either all of its lines are executed or none. ${sellOrderNote}`,
       allow: allowScopesOrOpenMarket("checkout"),
       isDirect: true,
       body: orderBody,
-      reply: data(placedOrder),
-      errors: [invalidTicket],
+      reply: data(placedOrderReply),
+      errors: [invalidTicketError],
       changes: { commands: ["place"], counter: orderCounter },
       handle(call) {
         const refused = ordersProblem(call.context, call.http, orderTraits(call.body));
         const order = refused ?? withAdmission(call.context, call.body);
-        return "status" in order ? reject(call.http, order) : submit(call, { kind: "place", ...order });
+        return "status" in order
+          ? rejectRequest(call.http, order)
+          : submit(call, { kind: "place", ...order });
       },
     }),
     route("POST /orders/batch", {
-      summary: `Place many orders, each independently of the others. The reply has one element for each, in the same order. ${sellNote}`,
+      summary: `Place many orders, each independently of the others. The reply has one element for each, in the same order. ${sellOrderNote}`,
       allow: allowScopesOrOpenMarket("checkout"),
-      unreadBody: mediaTypes(batchBody),
-      reply: data(array(rawJsonSchema({ oneOf: [data(placedOrder), anyError] }))),
-      errors: [invalidTicket],
+      unreadBody: replySchemasByMediaType(batchBody),
+      reply: data(array(rawJsonSchema({ oneOf: [data(placedOrderReply), anyError] }))),
+      errors: [invalidTicketError],
       changes: { commands: [], counter: orderCounter },
       handle: placeBatch,
     }),
     withExport(
-      listRoute,
-      exportOptions,
+      listOrdersRoute,
+      orderExportParameters,
       exportOrders,
       ({ shipping }) => (shipping ? allowOperators("read", "fulfill") : allowOperators("read")),
-      exportRefusal,
+      orderExportProblem,
     ),
     route("GET /orders/:number", {
       summary:
@@ -125,7 +130,7 @@ export const api = featureApi({
       summary: "Cancel an order, and reverse what it did to the stock, exactly once.",
       allow: allowOperators("checkout"),
       parameter: orderInPath,
-      body: object("a cancellation", { restock, ...noteField }),
+      body: object("a cancellation", { restock: restockField, ...noteField }),
       reply: data(orderReply),
       changes: {
         commands: ["cancel"],
@@ -161,6 +166,6 @@ export const api = featureApi({
     "order-placed": { order: orderReply },
     "order-cancelled": { order: orderReply },
     "units-written-off": {},
-    ...eventSchemas,
+    ...orderEventSchemas,
   },
 });

@@ -5,10 +5,10 @@ import fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { readBatchBody } from "./batch-body.ts";
 
-const whole = Number.POSITIVE_INFINITY;
+const noSplitting = Number.POSITIVE_INFINITY;
 
 /** Parses a batch's body, and returns a summary of the result that tests can compare, or the error. */
-async function read(text: string | Buffer, partBytes: number): Promise<unknown> {
+async function parseBatch(text: string | Buffer, partBytes: number): Promise<unknown> {
   const batch = await readBatchBody(Buffer.from(text), nextTurn, (order) => order, partBytes);
   if ("status" in batch) return batch;
   const { orders, sells, namesSku } = batch;
@@ -29,9 +29,9 @@ test("parsing a batch of orders in parts gives the same result as parsing it as 
   let right = 0;
   await fc.assert(
     fc.asyncProperty(texts, fc.integer({ min: 1, max: 200 }), async (text, partBytes) => {
-      const batch = await read(text, whole);
+      const batch = await parseBatch(text, noSplitting);
       if (typeof batch === "object" && batch !== null && "count" in batch) right++;
-      assert.deepEqual(await read(text, partBytes), batch);
+      assert.deepEqual(await parseBatch(text, partBytes), batch);
     }),
     { numRuns: byDepth(100, 500) },
   );
@@ -57,13 +57,13 @@ test("a malformed batch gets the same error message whether it is parsed in part
     `{"orders":[${new Array(10_001).fill(a).join(",")}]}`,
   ];
   for (const text of wrong) {
-    const refused = await read(text, whole);
+    const refused = await parseBatch(text, noSplitting);
     assert.ok(typeof refused === "object" && refused !== null && "status" in refused, text.toString());
-    assert.deepEqual(await read(text, 30), refused);
+    assert.deepEqual(await parseBatch(text, 30), refused);
   }
   // If the key `orders` occurs twice, the last one counts, as always with `JSON.parse`.
   const twice = `{"orders":[${a}],"orders":[${a},${a}]}`;
-  assert.deepEqual(await read(twice, 30), await read(twice, whole));
+  assert.deepEqual(await parseBatch(twice, 30), await parseBatch(twice, noSplitting));
 });
 
 test("parsing a large batch of orders yields to the event loop many times", async () => {

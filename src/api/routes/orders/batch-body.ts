@@ -14,7 +14,7 @@ import type { OrderRequest } from "../../../features/orders/order-request.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { EventLoopTurn } from "../../../market/values/work.ts";
 import { parseJson } from "../../http/request/json-body.ts";
-import { JsonNesting } from "../../http/request/json-nesting.ts";
+import { JsonNestingChecker } from "../../http/request/json-nesting.ts";
 import { httpLimits } from "../../http/request/limits.ts";
 import type { Problem } from "../../http/request/problem.ts";
 import { readValue } from "../../http/schemas/reader.ts";
@@ -22,7 +22,7 @@ import type { WithTicket } from "../waiting-room/ticket.ts";
 import { batchBody, readOrderInBatch } from "./order-body.ts";
 import { type OrderTraits, orderTraits } from "./place-order.ts";
 
-export interface Batch extends OrderTraits {
+export interface ParsedBatch extends OrderTraits {
   readonly orders: EncodedOrders;
 }
 
@@ -40,9 +40,11 @@ export async function readBatchBody(
   pause: Pause,
   admit: CheckTicket,
   partBytes: number = partBytesMin,
-): Promise<Batch | Problem> {
+): Promise<ParsedBatch | Problem> {
   const inParts =
-    bytes.length > partBytes ? await readParts(bytes, new BatchBuilder(pause, admit), partBytes) : undefined;
+    bytes.length > partBytes
+      ? await parseInParts(bytes, new BatchBuilder(pause, admit), partBytes)
+      : undefined;
   if (inParts !== undefined) return inParts;
   const parsed = parseJson(bytes);
   const listed = "status" in parsed ? parsed : readValue(batchBody, parsed.body);
@@ -51,7 +53,7 @@ export async function readBatchBody(
   return (await batch.add(listed.value.orders)) ?? batch;
 }
 
-class BatchBuilder implements Batch {
+class BatchBuilder implements ParsedBatch {
   readonly orders = new EncodedOrders();
   namesSku = false;
   namesLocations = false;
@@ -61,10 +63,10 @@ class BatchBuilder implements Batch {
   hasMetadata = false;
   readonly #turn = new EventLoopTurn();
   readonly #pause: Pause;
-  readonly #admit: CheckTicket;
+  readonly #checkTicket: CheckTicket;
 
   constructor(pause: Pause, admit: CheckTicket) {
-    this.#admit = admit;
+    this.#checkTicket = admit;
     this.#pause = pause;
   }
 
@@ -74,7 +76,7 @@ class BatchBuilder implements Batch {
       const place = this.orders.count;
       const read = readOrderInBatch(member, place);
       if ("status" in read) return read;
-      const order = this.#admit(read);
+      const order = this.#checkTicket(read);
       if ("status" in order) return { ...order, message: `orders[${place}]: ${order.message}` };
       const { namesSku, namesLocations, sells, hasAdjustments, adjustsShipping, hasMetadata } =
         orderTraits(order);
@@ -90,24 +92,25 @@ class BatchBuilder implements Batch {
   }
 }
 
-const listStart = /^[ \t\r\n]*\{[ \t\r\n]*"orders"[ \t\r\n]*:[ \t\r\n]*\[/;
-const listEnd = /\][ \t\r\n]*\}[ \t\r\n]*$/;
+const ordersArrayStart = /^[ \t\r\n]*\{[ \t\r\n]*"orders"[ \t\r\n]*:[ \t\r\n]*\[/;
+const ordersArrayEnd = /\][ \t\r\n]*\}[ \t\r\n]*$/;
 /** The opening `{"orders":[` and the closing `]}` are searched for only within this many bytes of the body's ends. */
-const edgeBytes = 256;
+const edgeSearchBytes = 256;
 
 /**
  * Parses the body part by part. Resolves to `undefined` if that is not possible, and the body must be parsed as a
  * whole.
  */
-async function readParts(
+async function parseInParts(
   bytes: Buffer,
   batch: BatchBuilder,
   partBytes: number,
-): Promise<Batch | Problem | undefined> {
-  const [begin] = listStart.exec(bytes.toString("latin1", 0, edgeBytes)) ?? [];
-  const [end] = listEnd.exec(bytes.toString("latin1", Math.max(0, bytes.length - edgeBytes))) ?? [];
+): Promise<ParsedBatch | Problem | undefined> {
+  const [begin] = ordersArrayStart.exec(bytes.toString("latin1", 0, edgeSearchBytes)) ?? [];
+  const [end] =
+    ordersArrayEnd.exec(bytes.toString("latin1", Math.max(0, bytes.length - edgeSearchBytes))) ?? [];
   if (begin === undefined || end === undefined || !isUtf8(bytes)) return undefined;
-  const nesting = new JsonNesting(httpLimits.nesting);
+  const nesting = new JsonNestingChecker(httpLimits.nesting);
   let from = begin.length;
   let isLast = false;
   for (let looked = partBytes; !isLast; looked += partBytes) {

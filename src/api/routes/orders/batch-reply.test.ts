@@ -12,7 +12,7 @@ test("a batch's reply lists the results in request order, in buffers of bounded 
       const all = drawn.map(({ length, turn }, place) => ({ place, turn, text: `é${place}`.padEnd(length) }));
       const reply = new BatchReply(all.length);
       for (const { place, text } of all.toSorted((a, b) => a.turn - b.turn))
-        reply.set(place, JSON.stringify(text));
+        reply.setResult(place, JSON.stringify(text));
       assert.equal(
         Buffer.concat(reply.parts).toString(),
         JSON.stringify({ data: all.map(({ text }) => text) }),

@@ -8,33 +8,36 @@ export class BatchReply {
   /** The reply's body, as a list of buffers (usually few). It is complete once every order has its result. */
   readonly parts: Buffer[] = [];
   /** The JSON results that are not yet copied into a buffer, indexed by the order's place in the batch. */
-  readonly #texts: (string | undefined)[];
-  /** The results from index `#from` up to, but not including, `#to` have arrived, and will go into the next buffer. */
-  #from = 0;
-  #to = 0;
-  #characters = 0;
+  readonly #pendingResults: (string | undefined)[];
+  /** The results from index `#partStart` up to, but not including, `#partEnd` have arrived, and will go into the next buffer. */
+  #partStart = 0;
+  #partEnd = 0;
+  #partCharacters = 0;
 
   constructor(orders: number) {
-    this.#texts = new Array(orders);
+    this.#pendingResults = new Array(orders);
   }
 
   /** Sets the JSON of one order's result. Results may come in any order. */
-  set(place: number, json: string): void {
-    const texts = this.#texts;
+  setResult(place: number, json: string): void {
+    const texts = this.#pendingResults;
     texts[place] = json;
-    for (let text = texts[this.#to]; text !== undefined; text = texts[this.#to]) {
-      this.#to++;
-      this.#characters += text.length;
-      if (this.#to === texts.length || this.#characters >= batchLimits.replyPartCharacters) this.#endPart();
+    for (let text = texts[this.#partEnd]; text !== undefined; text = texts[this.#partEnd]) {
+      this.#partEnd++;
+      this.#partCharacters += text.length;
+      if (this.#partEnd === texts.length || this.#partCharacters >= batchLimits.replyPartCharacters)
+        this.#endPart();
     }
   }
 
   #endPart(): void {
-    const start = this.#from === 0 ? '{"data":[' : ",";
-    const end = this.#to === this.#texts.length ? "]}" : "";
-    this.parts.push(Buffer.from(start + this.#texts.slice(this.#from, this.#to).join(",") + end));
-    this.#texts.fill(undefined, this.#from, this.#to);
-    this.#from = this.#to;
-    this.#characters = 0;
+    const start = this.#partStart === 0 ? '{"data":[' : ",";
+    const end = this.#partEnd === this.#pendingResults.length ? "]}" : "";
+    this.parts.push(
+      Buffer.from(start + this.#pendingResults.slice(this.#partStart, this.#partEnd).join(",") + end),
+    );
+    this.#pendingResults.fill(undefined, this.#partStart, this.#partEnd);
+    this.#partStart = this.#partEnd;
+    this.#partCharacters = 0;
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { named, openShop, order, underKey } from "../../../app/fixture.test-support.ts";
+import { idempotencyKeyId, named, openShop, order } from "../../../app/fixture.test-support.ts";
 import { type Command, encodeReply } from "../../../app/schema.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { views } from "../index.ts";
@@ -26,13 +26,13 @@ test("each retry of a timed-out batch places more of its orders, even if replayi
     count: 5,
     partFrom: (from: number) => ({ to: from + 1, work: 1 }),
     workOf: () => 1,
-    command: (place: number) => order(underKey(place), "buy", named("Lamp", 11)),
+    command: (place: number) => order(idempotencyKeyId(place), "buy", named("Lamp", 11)),
   };
   for (const decided of [2, 4, 5]) {
     const batch = { work: 5, unfinishedWork: 5, startedMs: nowMs, deadlineMs: nowMs + orderTimes.deadlineMs };
     const submission = new BatchSubmission(
       context as never,
-      { id: underKey } as never,
+      { id: idempotencyKeyId } as never,
       orders as never,
       batch,
       undefined,

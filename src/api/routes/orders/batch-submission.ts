@@ -11,7 +11,7 @@ import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { TracedRequest } from "../../../protocol/request-events.ts";
 import { notSubmitted, renderProblem } from "../../http/request/problem.ts";
 import type { AdmittedBatch } from "../../http/services/batch-scheduler.ts";
-import type { OnSettled } from "../../http/services/replica-client.ts";
+import type { SubmissionCallback } from "../../http/services/replica-client.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import {
   type ChangeResult,
@@ -27,15 +27,15 @@ export class BatchSubmission {
   readonly #context: ChangeContext;
   readonly #identity: RequestIdentity;
   readonly #orders: EncodedOrders;
-  readonly #batch: AdmittedBatch;
-  readonly #by: Actor | undefined;
+  readonly #admittedBatch: AdmittedBatch;
+  readonly #actor: Actor | undefined;
   readonly statuses: ChangeStatus[];
   readonly reply: BatchReply;
   /** If the caller sets this to a list before `run`, the numbers of the placed orders are added to it. */
-  numbers: number[] | undefined;
+  orderNumbers: number[] | undefined;
   /** If set before `run`, this trace records the path of the batch's first order. */
   trace: TracedRequest | undefined;
-  #remaining: number;
+  #pendingOrderCount: number;
   /**
    * When the batch times out. Each replayed reply extends this deadline, because replaying takes about as long as
    * placing the order. Otherwise a retry would time out at the same order as the first attempt.
@@ -44,7 +44,7 @@ export class BatchSubmission {
   readonly #completed = Promise.withResolvers<void>();
   #submittedMs: number | undefined;
   /** The time from the first part's submission to the last order's result. */
-  orderMs = 0;
+  durationMs = 0;
 
   constructor(
     context: ChangeContext,
@@ -53,15 +53,15 @@ export class BatchSubmission {
     batch: AdmittedBatch,
     by: Actor | undefined,
   ) {
-    this.#by = by;
+    this.#actor = by;
     this.#context = context;
     this.#identity = identity;
     this.#orders = orders;
-    this.#batch = batch;
+    this.#admittedBatch = batch;
     this.#deadlineMs = batch.deadlineMs;
     this.statuses = new Array(orders.count);
     this.reply = new BatchReply(orders.count);
-    this.#remaining = orders.count;
+    this.#pendingOrderCount = orders.count;
   }
 
   /** Resolves when `statuses` and `reply` are complete. */
@@ -72,11 +72,11 @@ export class BatchSubmission {
       const { to, work } = this.#orders.partFrom(from, batchWindow.partWork);
       await batchWindow.reserve(work);
       if (this.#isTooLate()) {
-        batchWindow.release(this.#batch, work);
+        batchWindow.release(this.#admittedBatch, work);
         this.#failFrom(from);
         break;
       }
-      this.#submit(from, to);
+      this.#submitPart(from, to);
       from = to;
       if (from < count) await setImmediate();
     }
@@ -96,44 +96,44 @@ export class BatchSubmission {
     const problem = this.#identity.keySent ? notSubmitted.withKey : notSubmitted.withoutKey;
     const json = renderProblem(problem);
     for (let place = from; place < this.#orders.count; place++)
-      this.#record(place, { problem, replayed: false }, json);
+      this.#recordResult(place, { problem, replayed: false }, json);
   }
 
-  #submit(from: number, to: number): void {
+  #submitPart(from: number, to: number): void {
     const context = this.#context;
     const identity = this.#identity;
     const nowMs = context.now();
     this.#submittedMs ??= nowMs;
     for (let place = from; place < to; place++) {
-      const command = this.#orders.command(place, identity.id(place), this.#by);
-      const settled: OnSettled = (settlement) => {
+      const command = this.#orders.command(place, identity.id(place), this.#actor);
+      const settled: SubmissionCallback = (settlement) => {
         if (settlement.outcome.kind === "failed") context.batchWindow.markUnanswered();
         determineResult(context, settlement, identity, (result) => {
-          context.batchWindow.release(this.#batch, this.#orders.workOf(place));
-          this.#complete(place, result);
+          context.batchWindow.release(this.#admittedBatch, this.#orders.workOf(place));
+          this.#handleResult(place, result);
         });
       };
       context.replicas.submit(nowMs, command, settled, undefined, place === 0 ? this.trace : undefined);
     }
   }
 
-  #complete(place: number, result: ChangeResult): void {
+  #handleResult(place: number, result: ChangeResult): void {
     const { position, replayed } = result;
     if (replayed) this.#deadlineMs = this.#context.now() + orderTimes.deadlineMs;
-    if (result.kind === "problem") return this.#record(place, result, renderProblem(result.problem));
-    const number = this.numbers && orderNumberOf(result);
-    if (number !== undefined) this.numbers?.push(number);
+    if (result.kind === "problem") return this.#recordResult(place, result, renderProblem(result.problem));
+    const number = this.orderNumbers && orderNumberOf(result);
+    if (number !== undefined) this.orderNumbers?.push(number);
     // Keep only the status, and not the order object: with a hundred lines, the object is larger than its JSON.
     const status = position === undefined ? { replayed } : { position, replayed };
-    this.#record(place, status, renderResult(this.#context, result));
+    this.#recordResult(place, status, renderResult(this.#context, result));
   }
 
-  #record(place: number, status: ChangeStatus, json: string): void {
+  #recordResult(place: number, status: ChangeStatus, json: string): void {
     this.statuses[place] = status;
-    this.reply.set(place, json);
-    if (--this.#remaining > 0) return;
+    this.reply.setResult(place, json);
+    if (--this.#pendingOrderCount > 0) return;
     const nowMs = this.#context.now();
-    this.orderMs = nowMs - (this.#submittedMs ?? nowMs);
+    this.durationMs = nowMs - (this.#submittedMs ?? nowMs);
     this.#completed.resolve();
   }
 }

@@ -8,7 +8,7 @@ import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import { varint } from "../../../lib/codec.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { type HttpContext, header } from "../../http/request/http-context.ts";
+import { type HttpContext, headerValue } from "../../http/request/http-context.ts";
 import { batchLimits } from "../../http/request/limits.ts";
 import { notSubmitted, type Problem, problem } from "../../http/request/problem.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
@@ -29,7 +29,7 @@ export async function addStockWork(
   const { replicas, batchWindow } = context;
   // Without a leader there is no need to ask: `identifyRequest` will refuse the batch at once.
   if (!replicas.hasParts || replicas.admission(context.now(), 0) === "leaderless") return undefined;
-  const hasKey = header(http.request, "idempotency-key") !== undefined;
+  const hasKey = headerValue(http.request, "idempotency-key") !== undefined;
   let work = 0;
   let isRepeated = false;
   for (let place = 0; place < orders.count; ) {
@@ -45,8 +45,8 @@ export async function addStockWork(
       orders.addWork(place, more);
       work += orders.workOf(place);
       if (work > batchLimits.work && !isRepeated) {
-        const begun = hasKey && (await hasBegun(context, http, orders, deadlineMs));
-        if (begun !== true) return begun === false ? tooMuchWork(place) : begun;
+        const begun = hasKey && (await wasBatchAcceptedBefore(context, http, orders, deadlineMs));
+        if (begun !== true) return begun === false ? tooMuchWorkProblem(place) : begun;
         isRepeated = true;
       }
       place++;
@@ -55,7 +55,7 @@ export async function addStockWork(
   return undefined;
 }
 
-function tooMuchWork(fitting: number): Problem {
+function tooMuchWorkProblem(fitting: number): Problem {
   return problem(
     "too-large",
     `This batch could not finish in time, because its lines take units of too many items and locations. No order was placed. Split it: the first ${fitting} orders fit into one batch.`,
@@ -66,7 +66,7 @@ function tooMuchWork(fitting: number): Problem {
  * Whether an earlier request with this idempotency key was accepted, for example when the bundles were smaller. Such a
  * batch must not be refused now, because its client would then place the same orders again under new keys.
  */
-async function hasBegun(
+async function wasBatchAcceptedBefore(
   context: ChangeContext,
   http: HttpContext,
   orders: EncodedOrders,

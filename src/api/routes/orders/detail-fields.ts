@@ -23,7 +23,7 @@ import {
 
 const { adjustmentsPerOrder, linesPerOrder, priceMinorMax } = requestLimits;
 
-const adjustment = convert(
+const adjustmentSchema = convert(
   object("an adjustment", {
     kind: oneOfWords(...adjustmentKinds),
     amountMinor: describe(
@@ -44,7 +44,7 @@ const adjustment = convert(
   },
 );
 
-export const adjustmentsField = list("adjustments", adjustment, adjustmentsPerOrder, 0);
+export const adjustmentsField = list("adjustments", adjustmentSchema, adjustmentsPerOrder, 0);
 
 /** Parses a change of metadata into key-value pairs, sorted by key. A `null` value removes its key. */
 export const metadataChangeField = field<MetadataChange>(

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
 /**
  * Starts a shop where Ann has bought the only size M, and has a waiting-list offer for the only size L. Bob waits for L
  * behind her, and Cy waits for M.
  */
-async function offered(t: TestContext) {
+async function startShopWithOffer(t: TestContext) {
   const shop = await shopFor(t);
   for (const [name, quantity] of [
     ["M", 1],
@@ -14,7 +14,7 @@ async function offered(t: TestContext) {
   ] as const)
     await shop.add(name, { quantity, priceMinor: 2500, product: "Hoodie", requiresShipping: true });
   await shop.ok("PATCH /product-groups/Hoodie", { maxPerCustomer: 2 });
-  await shop.ok("POST /orders", { ...linesOf({ M: 1 }), customer: "ann", reference: "pay-1" });
+  await shop.ok("POST /orders", { ...bodyWithLines({ M: 1 }), customer: "ann", reference: "pay-1" });
   const { id: offer } = await shop.ok("POST /waiting-list", { name: "L", customer: "ann" });
   await shop.ok("POST /waiting-list", { name: "L", customer: "bob" });
   await shop.ok("POST /waiting-list", { name: "M", customer: "cy" });
@@ -22,14 +22,14 @@ async function offered(t: TestContext) {
   const swap = (more: object = {}) =>
     [
       "POST /orders/0/exchange",
-      { return: [{ line: 0, quantity: 1 }], ...linesOf({ L: 1 }), offer, ...more },
+      { return: [{ line: 0, quantity: 1 }], ...bodyWithLines({ L: 1 }), offer, ...more },
     ] as const;
   return { ...shop, offer, swap };
 }
 
 describe("an exchange that accepts the customer's own waiting-list offer", { concurrency: true }, () => {
   test("an exchange for an offer takes the offered unit at the offered price, and the returned unit goes to the next waiting customer", async (t) => {
-    const { ok, add, refused, swap, offer } = await offered(t);
+    const { ok, add, refused, swap, offer } = await startShopWithOffer(t);
     await ok("PATCH /stocks/L", { priceMinor: 3000 });
     await ok("POST /sales", { name: "drop", items: ["L"], opensAt: "2030-01-01T00:00:00Z" });
     const key = { "idempotency-key": "once" };
@@ -43,14 +43,14 @@ describe("an exchange that accepts the customer's own waiting-list offer", { con
       { kind: "order-placed", order: { hold: offer } },
     ]);
     await add("S", { quantity: 5, product: "Hoodie" });
-    await refused("customer-limit", "POST /orders", { ...linesOf({ S: 2 }), customer: "ann" });
-    await ok("POST /orders", { ...linesOf({ S: 1 }), customer: "ann" });
+    await refused("customer-limit", "POST /orders", { ...bodyWithLines({ S: 2 }), customer: "ann" });
+    await ok("POST /orders", { ...bodyWithLines({ S: 1 }), customer: "ann" });
   });
 
   test("a refused exchange leaves the offer open, and after a successful one a payment for the same offer gets refund-due", async (t) => {
-    const { ok, refused, swap, offer } = await offered(t);
+    const { ok, refused, swap, offer } = await startShopWithOffer(t);
     const cheaper = { lines: [{ name: "L", quantity: 1, maxPriceMinor: 2499 }] };
-    for (const wrong of [{ customer: "bob" }, linesOf({ L: 2 }), linesOf({ M: 1 }), cheaper])
+    for (const wrong of [{ customer: "bob" }, bodyWithLines({ L: 2 }), bodyWithLines({ M: 1 }), cheaper])
       await refused("offer-mismatch", ...swap(wrong));
     await refused("difference-changed", ...swap({ differenceMinor: 1 }));
     await ok(...swap());
@@ -62,7 +62,7 @@ describe("an exchange that accepts the customer's own waiting-list offer", { con
   });
 
   test("an exchange for an offer that has passed to the next customer is refused, and returns no units", async (t) => {
-    const { ok, refused, swap, offer } = await offered(t);
+    const { ok, refused, swap, offer } = await startShopWithOffer(t);
     await ok(`DELETE /holds/${offer}`);
     await refused("hold-released", ...swap());
     await refused("offer-mismatch", ...swap({ offer: (await ok("GET /holds"))[0].id }));

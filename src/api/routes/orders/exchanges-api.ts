@@ -3,7 +3,7 @@
 import { parseHash } from "../../../lib/hash128.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { reject } from "../../http/request/http-context.ts";
+import { rejectRequest } from "../../http/request/http-context.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { integerIn } from "../../http/schemas/fields.ts";
 import {
@@ -19,17 +19,24 @@ import {
   publishAs,
 } from "../../http/schemas/reader.ts";
 import { data, integer } from "../../http/schemas/replies.ts";
-import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
+import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
 import { orderCounter } from "./api.ts";
-import { amountFields, lineForms, lineList, orderTexts, purchaseFields, readOrder } from "./order-body.ts";
-import { readReturn, returnedLines, returnFields, writeOffWithLocation } from "./return-fields.ts";
-import { orderInPath, placedOrder, secret } from "./schemas.ts";
+import {
+  amountFields,
+  lineList,
+  linesSchema,
+  orderTextFields,
+  purchaseFields,
+  readOrder,
+} from "./order-body.ts";
+import { readReturn, returnedLines, returnFields, writeOffWithLocationSchema } from "./return-fields.ts";
+import { orderInPath, placedOrderReply, secret } from "./schemas.ts";
 
-const fields = {
+const exchangeFields = {
   return: returnedLines,
   ...returnFields,
-  lines: publishAs(lineList, { extends: lineForms("buy") }),
-  ...orderTexts,
+  lines: publishAs(lineList, { extends: linesSchema("buy") }),
+  ...orderTextFields,
   ...purchaseFields,
   ...amountFields,
   differenceMinor: optional(
@@ -50,7 +57,7 @@ const fields = {
   ...noteField,
 };
 
-const newExchange = convert(object("an exchange", fields), (body) => {
+const newExchange = convert(object("an exchange", exchangeFields), (body) => {
   const [returned, order] = [readReturn(body.return, body), readOrder(body)];
   if (returned instanceof Invalid) return returned;
   if (order instanceof Invalid) return order;
@@ -78,15 +85,15 @@ export const api = featureApi({
       parameter: orderInPath,
       body: annotate(newExchange, {
         title: "NewExchange",
-        not: writeOffWithLocation,
+        not: writeOffWithLocationSchema,
         examples: [{ return: [{ line: 0, quantity: 1 }], lines: [{ id: 1, quantity: 1 }] }],
       }),
-      reply: data(placedOrder),
-      errors: [invalidTicket],
+      reply: data(placedOrderReply),
+      errors: [invalidTicketError],
       changes: { commands: ["exchange"], counter: orderCounter },
       handle(call) {
         const request = withAdmission(call.context, call.body.request);
-        if ("status" in request) return reject(call.http, request);
+        if ("status" in request) return rejectRequest(call.http, request);
         return submit(
           call,
           { kind: "exchange", order: call.parameter, ...request },

@@ -3,16 +3,16 @@
 import { integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
 import type { ExportOptions, ExportTable } from "../../http/exports/export-table.ts";
-import { malformed, type Problem, unsupported } from "../../http/request/problem.ts";
+import { malformed, type Problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import { oneOfWords } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, queryBoolean } from "../../http/schemas/url.ts";
 import { exportPayments } from "./export-payments.ts";
 import { exportShipping } from "./export-shipping.ts";
-import { orderConditions, orderSelection, unsupportedConditions } from "./order-conditions.ts";
+import { orderConditions, orderConditionsProblem, toOrderSelection } from "./order-conditions.ts";
 import { csvHeader, csvRows } from "./orders-csv.ts";
 
-export const exportOptions = {
+export const orderExportParameters = {
   ...orderConditions,
   payments: parameter(
     "With `format=csv`: a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row.",
@@ -32,10 +32,10 @@ export const exportOptions = {
   ),
 };
 
-type Options = ValuesOf<typeof exportOptions>;
+type OrderExportOptions = ValuesOf<typeof orderExportParameters>;
 
-export function exportRefusal(
-  { format, revenue, payments, breakdown, shipping, ...conditions }: Options & ExportOptions,
+export function orderExportProblem(
+  { format, revenue, payments, breakdown, shipping, ...conditions }: OrderExportOptions & ExportOptions,
   rules: RulesNotice | undefined,
 ): Problem | undefined {
   if (breakdown && !payments)
@@ -49,13 +49,14 @@ export function exportRefusal(
       "payments=true selects a separate export; request it with format=csv and without revenue",
     );
   return (
-    unsupportedConditions(conditions, rules) ?? (shipping ? unsupported(rules, integritySince) : undefined)
+    orderConditionsProblem(conditions, rules) ??
+    (shipping ? rulesVersionProblem(rules, integritySince) : undefined)
   );
 }
 
 export async function* exportOrders(
   ...[reads, renderer, { format, revenue, payments, breakdown, shipping, ...conditions }]: Parameters<
-    ExportTable<Options>
+    ExportTable<OrderExportOptions>
   >
 ): AsyncGenerator<string, void> {
   if (shipping) return yield* exportShipping(reads, conditions);
@@ -63,7 +64,7 @@ export async function* exportOrders(
   const hasLocations = format === "csv" && (await reads.hasLocations());
   const allColumns = { hasSkus: true, hasReturns: true, hasLocations, hasRevenue: revenue === true };
   if (format === "csv") yield csvHeader(allColumns);
-  for await (const orders of reads.orders(orderSelection(conditions))) {
+  for await (const orders of reads.orders(toOrderSelection(conditions))) {
     if (format === "jsonl") {
       yield orders.map((state) => `${renderer.order(state)}\n`).join("");
       continue;

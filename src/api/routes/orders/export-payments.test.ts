@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
 test("the sales report and the payments export count each payment and refund on its own date, and an exchange at its net amount", async (t) => {
   const { world, add, ok } = await shopFor(t);
@@ -24,13 +24,13 @@ test("the sales report and the payments export count each payment and refund on 
     { kind: "tax", amountMinor: 400 },
     { kind: "tax", amountMinor: 33, included: true },
   ];
-  await ok("POST /orders", { ...linesOf({ Hoodie: 4 }), adjustments });
+  await ok("POST /orders", { ...bodyWithLines({ Hoodie: 4 }), adjustments });
   world.market.wallClock = Date.parse(day(2));
   const one = [{ line: 0, quantity: 1 }];
   await ok("POST /orders/0/return", { lines: one });
   await ok("POST /orders/0/refunds", { refundMinor: 5, reference: "=1" });
-  await ok("POST /orders/0/exchange", { return: one, ...linesOf({ Hoodie: 1 }) });
-  await ok("POST /orders/0/exchange", { return: one, ...linesOf({ Cap: 1 }) });
+  await ok("POST /orders/0/exchange", { return: one, ...bodyWithLines({ Hoodie: 1 }) });
+  await ok("POST /orders/0/exchange", { return: one, ...bodyWithLines({ Cap: 1 }) });
   world.market.wallClock = Date.parse(day(3));
   for (const number of [0, 1, 2]) await ok(`POST /orders/${number}/cancel`);
 

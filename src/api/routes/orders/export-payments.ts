@@ -5,12 +5,12 @@
 import { sum } from "../../../market/changes/line-shares.ts";
 import { grandTotal, type RefundStep, refundSteps } from "../../../market/changes/order-amounts.ts";
 import { taxesOf } from "../../../market/changes/payment-parts.ts";
-import { type Breakdown, withBreakdowns } from "../../../market/changes/refund-breakdown.ts";
+import { type RefundBreakdown, withBreakdowns } from "../../../market/changes/refund-breakdown.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { decimal } from "../../../market/values/money.ts";
+import { formatMinorUnits } from "../../../market/values/money.ts";
 import { isInPeriod, type Period, type TableReads } from "../../http/exports/table-reads.ts";
-import { type OrderConditions, orderSelection } from "./order-conditions.ts";
+import { type OrderConditions, toOrderSelection } from "./order-conditions.ts";
 import { neutralizeFormula } from "./orders-csv.ts";
 
 interface Payment {
@@ -23,11 +23,11 @@ interface Payment {
    * The part of the total that was settled by an exchange's credit for returned goods, so that no money moved for it.
    */
   readonly creditMinor: number;
-  readonly breakdown: Breakdown;
+  readonly breakdown: RefundBreakdown;
   readonly refundReference?: string | undefined;
 }
 
-function* paymentsOf(state: OrderState): Iterable<Payment> {
+function* paymentsAndRefunds(state: OrderState): Iterable<Payment> {
   const { order } = state;
   if (order.side !== "buy") return;
   const { exchange, adjustments = [] } = order.details ?? {};
@@ -63,7 +63,7 @@ function* paymentsOf(state: OrderState): Iterable<Payment> {
 }
 
 /** One layout of the payments export. It defines the CSV columns between `kind` and `currency`. */
-interface Table {
+interface PaymentsLayout {
   readonly headings: string;
   /** Returns the cells of a payment's rows. Cells that are numbers are amounts in the currency's smallest unit. */
   rows(payment: Payment): readonly (readonly (number | string)[])[];
@@ -71,7 +71,7 @@ interface Table {
 
 const amountHeadings = "amount,goods,discount,shipping,fee,tax,included_tax,exchange_credit";
 
-function amountsOf({ sign, totalMinor, creditMinor, breakdown }: Payment): readonly number[] {
+function amountCells({ sign, totalMinor, creditMinor, breakdown }: Payment): readonly number[] {
   const { goodsMinor, discountMinor, shippingMinor, feeMinor, taxes } = breakdown;
   const tax = (included: boolean): number =>
     sum(taxes.map((each) => (each.included === included ? each.amountMinor : 0)));
@@ -79,7 +79,7 @@ function amountsOf({ sign, totalMinor, creditMinor, breakdown }: Payment): reado
   return [totalMinor - creditMinor, ...parts].map((amount) => sign * amount);
 }
 
-const tables = {
+const paymentsLayouts = {
   /**
    * The default layout. A refund's row has only its total, so that the other columns add up to the sales report's gross
    * amounts.
@@ -89,9 +89,9 @@ const tables = {
     rows: (payment) =>
       payment.kind === "exchange-return"
         ? []
-        : [amountsOf(payment).map((amount, i) => (i > 0 && payment.sign < 0 ? "" : amount))],
+        : [amountCells(payment).map((amount, i) => (i > 0 && payment.sign < 0 ? "" : amount))],
   },
-  parts: { headings: amountHeadings, rows: (payment) => [amountsOf(payment)] },
+  parts: { headings: amountHeadings, rows: (payment) => [amountCells(payment)] },
   taxes: {
     headings: "label,included,collected,refunded,net",
     rows: ({ sign, breakdown }) =>
@@ -102,10 +102,10 @@ const tables = {
         sign * amountMinor,
       ]),
   },
-} as const satisfies Readonly<Record<string, Table>>;
+} as const satisfies Readonly<Record<string, PaymentsLayout>>;
 
 /** Finds a range of order numbers that includes every order placed or changed in the period. */
-async function changedOrders(
+async function findChangedOrderRange(
   reads: TableReads,
   period: Period,
 ): Promise<{ readonly first: number; readonly end: number }> {
@@ -129,26 +129,26 @@ export async function* exportPayments(
   reads: TableReads,
   { currency, digits }: Renderer,
   conditions: OrderConditions,
-  name: keyof typeof tables,
+  name: keyof typeof paymentsLayouts,
 ): AsyncGenerator<string, void> {
-  const table: Table = tables[name];
+  const table: PaymentsLayout = paymentsLayouts[name];
   const cell = (value: number | string = ""): string =>
     typeof value === "string"
       ? neutralizeFormula(value)
-      : `${value < 0 ? "-" : ""}${decimal(Math.abs(value), digits)}`;
+      : `${value < 0 ? "-" : ""}${formatMinorUnits(Math.abs(value), digits)}`;
   const rows = ({ order }: OrderState, payment: Payment): readonly string[] =>
     table.rows(payment).map((values) => {
       const cells = [...values, currency, order.reference, payment.refundReference, order.customer].map(cell);
       return `${[order.number, new Date(payment.at).toISOString(), payment.kind, ...cells].join(",")}\r\n`;
     });
   yield `order_number,at,kind,${table.headings},currency,reference,refund_reference,customer\r\n`;
-  const { first, end } = await changedOrders(reads, conditions);
+  const { first, end } = await findChangedOrderRange(reads, conditions);
   const { since, until, after = -1, before = end, ...others } = conditions;
   const range = { after: Math.max(after, first - 1), before: Math.min(before, end) };
-  for await (const orders of reads.orders(orderSelection({ ...others, ...range }))) {
+  for await (const orders of reads.orders(toOrderSelection({ ...others, ...range }))) {
     yield orders
       .flatMap((state) =>
-        [...paymentsOf(state)]
+        [...paymentsAndRefunds(state)]
           .filter(({ at }) => isInPeriod(conditions, at))
           .flatMap((payment) => rows(state, payment)),
       )

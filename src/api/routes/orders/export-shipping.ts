@@ -7,9 +7,9 @@ import { currentMetadata } from "../../../market/changes/shown-order.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { metadataForApi } from "../../../market/values/metadata.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
-import { byteOrderMark, csvLine } from "../../spreadsheets/cells/csv-table.ts";
-import { openOrders, Picker } from "./open-orders.ts";
+import { byteOrderMark, formatCsvLine } from "../../spreadsheets/cells/csv-table.ts";
 import type { OrderConditions } from "./order-conditions.ts";
+import { readUnshippedOrders, StockPicker } from "./unshipped-orders.ts";
 
 /**
  * Buyers can invent any number of metadata keys. At most `counted` distinct keys are tallied, and the `columns` most
@@ -17,7 +17,7 @@ import type { OrderConditions } from "./order-conditions.ts";
  */
 const metadataKeysMax = { columns: 100, counted: 100_000 };
 
-const headings = [
+const shippingHeadings = [
   "order_number",
   "at",
   "customer",
@@ -31,9 +31,12 @@ const headings = [
   "tracking",
 ];
 
-async function metadataKeys(reads: TableReads, conditions: OrderConditions): Promise<readonly string[]> {
+async function findFrequentMetadataKeys(
+  reads: TableReads,
+  conditions: OrderConditions,
+): Promise<readonly string[]> {
   const counts = new Map<string, number>();
-  for await (const states of openOrders(reads, conditions))
+  for await (const states of readUnshippedOrders(reads, conditions))
     for (const key of states.flatMap((state) => Object.keys(metadataForApi(currentMetadata(state)) ?? {})))
       if (counts.has(key) || counts.size < metadataKeysMax.counted)
         counts.set(key, (counts.get(key) ?? 0) + 1);
@@ -41,7 +44,7 @@ async function metadataKeys(reads: TableReads, conditions: OrderConditions): Pro
   return frequent.map(([key]) => key).sort();
 }
 
-function rowsOf(
+function shippingRows(
   order: PackingOrder,
   items: ReadonlyMap<number, ItemRow>,
   keys: readonly string[],
@@ -54,7 +57,7 @@ function rowsOf(
     if (!unfulfilled) return [];
     const parts = order.parts.filter((part) => part.line === line);
     const [location, ...further] = new Set(parts.map((part) => part.location));
-    return csvLine([
+    return formatCsvLine([
       ...[order.number, order.at, order.customer, line, name, items.get(id)?.sku, unfulfilled],
       further.length === 0 ? location : "",
       parts.map((part) => `${part.quantity} x ${part.name} (${part.location})`).join(", "),
@@ -70,11 +73,12 @@ export async function* exportShipping(
   reads: TableReads,
   conditions: OrderConditions,
 ): AsyncGenerator<string, void> {
-  const keys = await metadataKeys(reads, conditions);
-  yield byteOrderMark + csvLine([...headings, ...keys.map((key) => `metadata.${key}`), "other_metadata"]);
-  const picker = new Picker(reads);
-  for await (const states of openOrders(reads, conditions)) {
+  const keys = await findFrequentMetadataKeys(reads, conditions);
+  yield byteOrderMark +
+    formatCsvLine([...shippingHeadings, ...keys.map((key) => `metadata.${key}`), "other_metadata"]);
+  const picker = new StockPicker(reads);
+  for await (const states of readUnshippedOrders(reads, conditions)) {
     const { orders, items } = await picker.pick(states);
-    yield orders.flatMap((order) => rowsOf(order, items, keys)).join("");
+    yield orders.flatMap((order) => shippingRows(order, items, keys)).join("");
   }
 }

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ProcessEvent } from "../../../protocol/process.ts";
-import { failedOrderEvents } from "./failed-order-events.ts";
+import { createFailedOrderReporter } from "./failed-order-events.ts";
 
 test("the first failed order is reported immediately, and later ones at most once per second, without duplicates", () => {
   const orders = { unavailable: 0, unknown: 0 };
   const events: ProcessEvent[] = [];
-  const tick = failedOrderEvents(orders, (event) => events.push(event));
+  const tick = createFailedOrderReporter(orders, (event) => events.push(event));
   tick(0);
   assert.deepEqual(events, []);
   orders.unknown = 1;

@@ -12,7 +12,7 @@ const reportIntervalMs = 1_000;
  * Returns a function to call often, with the monotonic time in milliseconds. It emits at most one `orders-failed` event
  * per second, which counts all failures since the previous event.
  */
-export function failedOrderEvents(
+export function createFailedOrderReporter(
   orders: Readonly<Pick<ChangeCounts, "unavailable" | "unknown">>,
   emit: (event: ProcessEvent) => void,
 ): (nowMs: number) => void {

@@ -7,15 +7,15 @@ import { type AnyCall, noteField, route, submit } from "../../http/route.ts";
 import { integerIn, text } from "../../http/schemas/fields.ts";
 import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
 import { integer, nullable, string } from "../../http/schemas/replies.ts";
-import { quantityFacts } from "../items/refusals.ts";
-import { counter, orderRouteOptions } from "./amendments-api.ts";
-import { distinctLines, lineUnits } from "./return-fields.ts";
+import { quantityErrorFields } from "../items/refusals.ts";
+import { orderChangeCounter, orderRouteOptions } from "./amendments-api.ts";
+import { distinctLinesSchema, lineUnitsFields } from "./return-fields.ts";
 
 const newFulfillment = object("a fulfillment", {
   lines: optional(
     describe(
       "By default all units that are still to ship.",
-      distinctLines(object("a shipped line", lineUnits)),
+      distinctLinesSchema(object("a shipped line", lineUnitsFields)),
     ),
   ),
   location: optional(
@@ -58,7 +58,7 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
       ...onParcel,
       summary: "Ship all or some units of an order. They are no longer committed, and no longer on hand.",
       body: fulfillmentBody,
-      changes: { commands: ["fulfill"], counter },
+      changes: { commands: ["fulfill"], counter: orderChangeCounter },
       handle(call) {
         const { note, ...shipped } = call.body;
         submit(call, { kind: "fulfill", order: call.parameter, ...shipped }, answering(call, note));
@@ -70,7 +70,7 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
       body: annotate(object("a cancellation of a fulfillment", { id: integerIn(1), ...noteField }), {
         examples: [{ id: 1 }],
       }),
-      changes: { commands: ["cancel-fulfillment"], counter },
+      changes: { commands: ["cancel-fulfillment"], counter: orderChangeCounter },
       handle(call) {
         const { note, id } = call.body;
         submit(
@@ -84,7 +84,7 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
       ...onParcel,
       summary: "Correct the tracking text of a fulfillment, or remove it with null.",
       body: trackingBody,
-      changes: { commands: ["change-tracking"], counter },
+      changes: { commands: ["change-tracking"], counter: orderChangeCounter },
       handle(call) {
         const { note, id, tracking } = call.body;
         const change = { order: call.parameter, fulfillment: id, ...(tracking !== null && { tracking }) };
@@ -101,7 +101,7 @@ export const api = featureApi({
     "not-at-location": {
       status: 409,
       meaning: "The location has fewer units on hand than the parcel takes.",
-      facts: { name: string, location: string, ...quantityFacts },
+      facts: { name: string, location: string, ...quantityErrorFields },
       message: ({ name, location, requested, available }) =>
         `The parcel takes ${requested} of ${describeValue(name)} from ${describeValue(location)}, which has only ${available} on hand. Name the location from which it leaves, or first record the delivery or transfer that brought the units there.`,
     },
@@ -125,7 +125,7 @@ export const api = featureApi({
     "fulfillment-too-large": {
       status: 409,
       meaning: "The line has fewer units to ship. `available` says how many.",
-      facts: { line: integer, ...quantityFacts },
+      facts: { line: integer, ...quantityErrorFields },
       message: ({ line, requested, available }) =>
         `Only ${available} units of line ${line} are still to ship, not ${requested}.`,
     },

@@ -3,20 +3,20 @@ import { describe, test } from "node:test";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import fc from "fast-check";
 import { longTest } from "../../../lib/depth.test-support.ts";
-import { isTime, readerOf } from "../../http/schemas/reader.test-support.ts";
-import { jsonSchema } from "../../openapi/json-schema.ts";
-import { confirmation, holdChange, newHold } from "../holds/schemas.ts";
-import { changeBody, itemBody } from "../items/item-body.ts";
+import { createParser, isValidTime } from "../../http/schemas/reader.test-support.ts";
+import { convertToJsonSchema } from "../../openapi/json-schema.ts";
+import { confirmationBody, holdChange, newHold } from "../holds/schemas.ts";
+import { itemBody, itemChangeBody } from "../items/item-body.ts";
 import { batchBody, orderBody } from "./order-body.ts";
 import { readWholeBatch } from "./whole-batch.test-support.ts";
 
-const readOrderRequest = readerOf(orderBody);
-const readItemRequest = readerOf(itemBody);
-const readItemChange = readerOf(changeBody);
+const readOrderRequest = createParser(orderBody);
+const readItemRequest = createParser(itemBody);
+const readItemChange = createParser(itemChangeBody);
 
-type Refusals = readonly (readonly [body: unknown, message: RegExp])[];
+type RefusalCases = readonly (readonly [body: unknown, message: RegExp])[];
 
-function assertRefused(read: (body: unknown) => object, refusals: Refusals): void {
+function assertRefused(read: (body: unknown) => object, refusals: RefusalCases): void {
   for (const [body, expected] of refusals) {
     const problem = read(body) as { readonly reason?: string; readonly message?: string };
     assert.equal(problem.reason, "malformed", String(expected));
@@ -26,8 +26,8 @@ function assertRefused(read: (body: unknown) => object, refusals: Refusals): voi
 }
 
 const tux = { name: "tux", quantity: 1 };
-const one = { id: 1, quantity: 1 };
-const long = "x".repeat(129);
+const lineById = { id: 1, quantity: 1 };
+const tooLongText = "x".repeat(129);
 
 describe("parsing the body of an order", () => {
   test("a malformed order is refused with a short message that names the wrong field and the value received", () => {
@@ -52,7 +52,7 @@ describe("parsing the body of an order", () => {
       [{ ...tux, name: "" }, /name is empty/],
       [{ ...tux, name: "a\0b" }, /name has a control character/],
       [{ ...tux, name: "\ud83d" }, /name has half of a surrogate pair/],
-      [{ ...tux, name: long }, /name is longer than 128 code points/],
+      [{ ...tux, name: tooLongText }, /name is longer than 128 code points/],
       [{ ...tux, name: "x".repeat(100_000) }, /name is longer than 128 code points/],
       [{ ...tux, qty: 1 }, /"qty" is not a field of an order/],
       [{ ...tux, ["x".repeat(1_000)]: 1 }, /a text of 1000 characters is not a field/],
@@ -63,24 +63,24 @@ describe("parsing the body of an order", () => {
       [{ quantity: 1, lines: [tux] }, /not both/],
       [{ lines: [] }, /lines must be a list of 1 to 100 lines; got 0 lines/],
       [{ lines: {} }, /got an object/],
-      [{ lines: Array(101).fill(one) }, /got 101 lines/],
+      [{ lines: Array(101).fill(lineById) }, /got 101 lines/],
       [{ lines: [7] }, /lines\[0\] must be an object/],
       [{ lines: [{ quantity: 1 }] }, /lines\[0\] must have one of name, id and sku; it has none/],
       [{ lines: [{ ...tux, id: 1 }] }, /not both/],
-      [{ lines: [{ ...one, id: 0 }] }, /lines\[0\].id must be an integer from 1/],
-      [{ lines: [one, { ...one, quantity: "1" }] }, /lines\[1\].quantity/],
-      [{ lines: [{ ...one, maxPriceMinor: -1 }] }, /lines\[0\].maxPriceMinor/],
-      [{ lines: [{ ...one, minPriceMinor: 1 }] }, /not apply to orders of type buy; use maxPriceMinor/],
+      [{ lines: [{ ...lineById, id: 0 }] }, /lines\[0\].id must be an integer from 1/],
+      [{ lines: [lineById, { ...lineById, quantity: "1" }] }, /lines\[1\].quantity/],
+      [{ lines: [{ ...lineById, maxPriceMinor: -1 }] }, /lines\[0\].maxPriceMinor/],
+      [{ lines: [{ ...lineById, minPriceMinor: 1 }] }, /not apply to orders of type buy; use maxPriceMinor/],
       [{ ...tux, maxPriceMinor: "5" }, /^maxPriceMinor must be an integer from 0/],
       [{ ...tux, minPriceMinor: 1 }, /^minPriceMinor does not apply to orders of type buy/],
       [{ ...tux, type: "sell", maxPriceMinor: 1 }, /not apply to orders of type sell; use minPrice/],
-      [{ lines: [one], maxPriceMinor: 1 }, /maxPriceMinor cannot be combined with lines/],
-      [{ lines: [{ ...one, price: 1 }] }, /"price" is not a field of lines\[0\]/],
+      [{ lines: [lineById], maxPriceMinor: 1 }, /maxPriceMinor cannot be combined with lines/],
+      [{ lines: [{ ...lineById, price: 1 }] }, /"price" is not a field of lines\[0\]/],
       [{ ...tux, sku: "0042" }, /either name or sku, not both/],
       [{ sku: 4006381333931, quantity: 1 }, /sku must be a text; got 4006381333931: write it in quotes/],
       [{ sku: "0".repeat(65), quantity: 1 }, /sku is longer than 64 code points/],
       [{ lines: [{ sku: "", quantity: 1 }] }, /lines\[0\].sku is empty/],
-      [{ lines: [{ ...one, sku: "7" }] }, /not both/],
+      [{ lines: [{ ...lineById, sku: "7" }] }, /not both/],
       [{ ...tux, reference: 7 }, /reference must be a text/],
       [{ ...tux, customer: "" }, /customer is empty/],
     ]);
@@ -201,10 +201,22 @@ test("a malformed change of an item is refused with the reason, and a valid one 
 /**
  * Test strings at and around the limits. Unpaired surrogates are left out, because JSON Schema cannot describe them.
  */
-const words = ["tux", "", "7", "a\0", "é", "🦊".repeat(128), long];
-const texts = fc.constantFrom<unknown>(...words, 5, null);
-const wholes = fc.constantFrom<unknown>(1, 0, -1, 1.5, "5", 1_000_000, 1_000_001, 1e12, 1e12 + 1, null, true);
-const times = fc.constantFrom<unknown>(
+const sampleWords = ["tux", "", "7", "a\0", "é", "🦊".repeat(128), tooLongText];
+const arbitraryTexts = fc.constantFrom<unknown>(...sampleWords, 5, null);
+const arbitraryIntegers = fc.constantFrom<unknown>(
+  1,
+  0,
+  -1,
+  1.5,
+  "5",
+  1_000_000,
+  1_000_001,
+  1e12,
+  1e12 + 1,
+  null,
+  true,
+);
+const arbitraryTimes = fc.constantFrom<unknown>(
   "2027-03-01T09:00:00Z",
   "2027-02-30T09:00:00Z",
   "2027-03-01T10:00+01:00",
@@ -213,43 +225,79 @@ const times = fc.constantFrom<unknown>(
   null,
   5,
 );
-const sides = fc.constantFrom<unknown>("buy", "sell", "hold", 1);
-const prices = { maxPriceMinor: wholes, minPriceMinor: wholes };
+const arbitrarySides = fc.constantFrom<unknown>("buy", "sell", "hold", 1);
+const arbitraryPriceLimits = { maxPriceMinor: arbitraryIntegers, minPriceMinor: arbitraryIntegers };
 /** Valid values for the required fields, so that generated bodies mostly have one error at a time. */
-const good = { name: fc.constant("tux"), quantity: fc.constant(1) };
-const required = { requiredKeys: ["name", "quantity"] as ["name", "quantity"] };
-const goodLines = fc.record({ ...good, ...prices }, required);
-const lines = fc.record(
-  { name: texts, id: wholes, quantity: wholes, ...prices, more: wholes },
+const validLineFields = { name: fc.constant("tux"), quantity: fc.constant(1) };
+const requiredLineKeys = { requiredKeys: ["name", "quantity"] as ["name", "quantity"] };
+const arbitraryValidLines = fc.record({ ...validLineFields, ...arbitraryPriceLimits }, requiredLineKeys);
+const arbitraryLines = fc.record(
+  {
+    name: arbitraryTexts,
+    id: arbitraryIntegers,
+    quantity: arbitraryIntegers,
+    ...arbitraryPriceLimits,
+    more: arbitraryIntegers,
+  },
   { requiredKeys: [] },
 );
-const item = { name: texts, title: texts, topic: texts, priceMinor: wholes, quantity: wholes, more: texts };
+const arbitraryItemFields = {
+  name: arbitraryTexts,
+  title: arbitraryTexts,
+  topic: arbitraryTexts,
+  priceMinor: arbitraryIntegers,
+  quantity: arbitraryIntegers,
+  more: arbitraryTexts,
+};
 const orderBodies = fc.oneof(
   fc.record(
-    { name: texts, quantity: wholes, type: sides, reference: texts, customer: texts, more: texts },
+    {
+      name: arbitraryTexts,
+      quantity: arbitraryIntegers,
+      type: arbitrarySides,
+      reference: arbitraryTexts,
+      customer: arbitraryTexts,
+      more: arbitraryTexts,
+    },
     { requiredKeys: [] },
   ),
-  fc.record({ name: texts, quantity: wholes, type: sides }, required),
-  fc.record({ ...good, type: sides, ...prices }, required),
-  fc.record({ ...good, type: sides, from: fc.array(texts, { maxLength: 1 }), split: fc.boolean() }, required),
+  fc.record({ name: arbitraryTexts, quantity: arbitraryIntegers, type: arbitrarySides }, requiredLineKeys),
+  fc.record({ ...validLineFields, type: arbitrarySides, ...arbitraryPriceLimits }, requiredLineKeys),
   fc.record(
-    { lines: fc.array(fc.oneof(goodLines, lines), { maxLength: 3 }), type: sides, name: texts },
+    {
+      ...validLineFields,
+      type: arbitrarySides,
+      from: fc.array(arbitraryTexts, { maxLength: 1 }),
+      split: fc.boolean(),
+    },
+    requiredLineKeys,
+  ),
+  fc.record(
+    {
+      lines: fc.array(fc.oneof(arbitraryValidLines, arbitraryLines), { maxLength: 3 }),
+      type: arbitrarySides,
+      name: arbitraryTexts,
+    },
     { requiredKeys: ["lines"] },
   ),
   fc.record(
-    { lines: fc.array(goodLines, { minLength: 1, maxLength: 2 }), type: sides, maxPriceMinor: wholes },
+    {
+      lines: fc.array(arbitraryValidLines, { minLength: 1, maxLength: 2 }),
+      type: arbitrarySides,
+      maxPriceMinor: arbitraryIntegers,
+    },
     { requiredKeys: ["lines"] },
   ),
-  texts,
+  arbitraryTexts,
 );
 const holdBodies = fc
-  .tuple(orderBodies, fc.option(wholes, { nil: undefined }))
+  .tuple(orderBodies, fc.option(arbitraryIntegers, { nil: undefined }))
   .map(([order, expiresIn]) =>
     typeof order === "object" && order !== null && expiresIn !== undefined ? { ...order, expiresIn } : order,
   );
-const someFields = { requiredKeys: [] };
+const allKeysOptional = { requiredKeys: [] };
 const locationNames = fc.constantFrom<unknown>("north", 7);
-const links = {
+const arbitraryLinkFields = {
   product: fc.constantFrom<unknown>("Air", null, 7),
   options: fc.constantFrom<unknown>({ size: "42" }, { size: 42 }, []),
   uses: fc.constantFrom<unknown>([{ name: "Hall" }], [{ id: 1, units: 2 }], [{ id: 1, sku: "7" }], [], null),
@@ -258,33 +306,46 @@ const links = {
 const itemBodies = fc.oneof(
   fc
     .record(
-      { ...links, quantity: wholes, locations: fc.constant([{ name: "north", quantity: 1 }]) },
-      someFields,
+      {
+        ...arbitraryLinkFields,
+        quantity: arbitraryIntegers,
+        locations: fc.constant([{ name: "north", quantity: 1 }]),
+      },
+      allKeysOptional,
     )
     .map((fields) => ({ name: "tux", priceMinor: 1, ...fields })),
-  fc.record(item, { requiredKeys: ["name", "priceMinor"] }),
+  fc.record(arbitraryItemFields, { requiredKeys: ["name", "priceMinor"] }),
   fc.record(
-    { ...good, title: texts, priceMinor: fc.constant(1), quantity: wholes },
+    { ...validLineFields, title: arbitraryTexts, priceMinor: fc.constant(1), quantity: arbitraryIntegers },
     { requiredKeys: ["name", "priceMinor", "quantity"] },
   ),
 );
 const changeBodies = fc.oneof(
-  fc.record({ ...links, delta: fc.constant(1) }, someFields),
+  fc.record({ ...arbitraryLinkFields, delta: fc.constant(1) }, allKeysOptional),
   fc.record(
-    { priceMinor: wholes, delta: wholes, title: texts, topic: texts, more: texts },
+    {
+      priceMinor: arbitraryIntegers,
+      delta: arbitraryIntegers,
+      title: arbitraryTexts,
+      topic: arbitraryTexts,
+      more: arbitraryTexts,
+    },
     { requiredKeys: [] },
   ),
   fc.record({ delta: fc.constantFrom(-5, 5, -1e12, -1e12 - 1) }),
-  fc.record({ delta: wholes, onHand: wholes, expected: wholes }, { requiredKeys: [] }),
+  fc.record(
+    { delta: arbitraryIntegers, onHand: arbitraryIntegers, expected: arbitraryIntegers },
+    { requiredKeys: [] },
+  ),
   fc.record(
     {
-      name: texts,
+      name: arbitraryTexts,
       retired: fc.constantFrom<unknown>(true, false, null, 1),
-      maxPerOrder: wholes,
-      maxPerCustomer: wholes,
-      availableFrom: times,
-      availableUntil: times,
-      unit: texts,
+      maxPerOrder: arbitraryIntegers,
+      maxPerCustomer: arbitraryIntegers,
+      availableFrom: arbitraryTimes,
+      availableUntil: arbitraryTimes,
+      unit: arbitraryTexts,
     },
     { requiredKeys: [] },
   ),
@@ -297,8 +358,8 @@ longTest(
       [orderBody, orderBodies, readOrderRequest],
       [batchBody, fc.record({ orders: fc.array(orderBodies, { maxLength: 2 }) }), readWholeBatch],
       [itemBody, itemBodies, readItemRequest],
-      [changeBody, changeBodies, readItemChange],
-      [newHold, holdBodies, readerOf(newHold)],
+      [itemChangeBody, changeBodies, readItemChange],
+      [newHold, holdBodies, createParser(newHold)],
       [
         holdChange,
         fc.oneof(
@@ -306,27 +367,27 @@ longTest(
             weight: 4,
             arbitrary: fc.record(
               {
-                expiresIn: wholes,
-                lines: fc.array(goodLines, { maxLength: 2 }),
-                version: wholes,
-                more: texts,
+                expiresIn: arbitraryIntegers,
+                lines: fc.array(arbitraryValidLines, { maxLength: 2 }),
+                version: arbitraryIntegers,
+                more: arbitraryTexts,
               },
               { requiredKeys: [] },
             ),
           },
-          fc.record({ expiresIn: wholes }),
+          fc.record({ expiresIn: arbitraryIntegers }),
         ),
-        readerOf(holdChange),
+        createParser(holdChange),
       ],
       [
-        confirmation,
-        fc.record({ reference: texts, more: texts }, { requiredKeys: [] }),
-        readerOf(confirmation),
+        confirmationBody,
+        fc.record({ reference: arbitraryTexts, more: arbitraryTexts }, { requiredKeys: [] }),
+        createParser(confirmationBody),
       ],
     ] as const;
     for (const [schema, bodies, read] of cases) {
-      const matches = new Ajv2020({ strict: false, formats: { "date-time": isTime } }).compile(
-        jsonSchema(schema),
+      const matches = new Ajv2020({ strict: false, formats: { "date-time": isValidTime } }).compile(
+        convertToJsonSchema(schema),
       );
       let accepted = 0;
       const property = fc.property(bodies as fc.Arbitrary<unknown>, (body) => {

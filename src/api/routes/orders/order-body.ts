@@ -21,13 +21,13 @@ import {
   readValue,
 } from "../../http/schemas/reader.ts";
 import { rawJsonSchema } from "../../http/schemas/replies.ts";
-import { itemNames } from "../items/link-fields.ts";
+import { itemIdentifierFields } from "../items/link-fields.ts";
 import { ticketField, type WithTicket } from "../waiting-room/ticket.ts";
 import { adjustmentsField, metadataField } from "./detail-fields.ts";
 
 const { linesPerOrder, ordersPerBatch, locationsMax } = requestLimits;
 
-const limitNames = { buy: "maxPriceMinor", sell: "minPriceMinor" } as const;
+const priceLimitFieldNames = { buy: "maxPriceMinor", sell: "minPriceMinor" } as const;
 
 const itemFields = {
   name: optional(text),
@@ -36,8 +36,8 @@ const itemFields = {
   maxPriceMinor: optional(price),
   minPriceMinor: optional(price),
 };
-const lineFields = { ...itemFields, id: optional(itemNames.id) };
-export const orderTexts = {
+const lineFields = { ...itemFields, id: optional(itemIdentifierFields.id) };
+export const orderTextFields = {
   reference: optional(describe("Your own label, by which orders can be listed.", text)),
   customer: optional(describe("Who orders, for lists, limits and erasure (docs/api.md#customers).", text)),
   metadata: optional(metadataField),
@@ -60,19 +60,19 @@ export const orderFields = {
   ...itemFields,
   type: optional(oneOfWords("buy", "sell")),
   lines: optional(lineList),
-  ...orderTexts,
+  ...orderTextFields,
   ...purchaseFields,
 };
 
 export const amountFields = { adjustments: optional(adjustmentsField) };
 
-type Line = ValuesOf<typeof lineFields>;
+type LineBody = ValuesOf<typeof lineFields>;
 
 /**
  * Validates one order line. `path` returns the prefix for error messages, such as `lines[2].`, or "" for a single-item
  * order.
  */
-function readLine(line: Line, side: Side, path: () => string): LineRequest | Invalid {
+function readLine(line: LineBody, side: Side, path: () => string): LineRequest | Invalid {
   const { name, id, sku } = line;
   const item: LineRequest["item"] | undefined =
     sku !== undefined
@@ -84,30 +84,34 @@ function readLine(line: Line, side: Side, path: () => string): LineRequest | Inv
           : { kind: "name", name };
   if (item === undefined) return missingField("name", text);
   if (line.quantity === undefined) return missingField(`${path()}quantity`, quantity);
-  const otherLimit = limitNames[side === "buy" ? "sell" : "buy"];
+  const otherLimit = priceLimitFieldNames[side === "buy" ? "sell" : "buy"];
   if (line[otherLimit] !== undefined)
     return invalid(
-      `${path()}${otherLimit} does not apply to orders of type ${side}; use ${limitNames[side]} or leave it out`,
+      `${path()}${otherLimit} does not apply to orders of type ${side}; use ${priceLimitFieldNames[side]} or leave it out`,
     );
-  const limitMinor = line[limitNames[side]];
+  const limitMinor = line[priceLimitFieldNames[side]];
   return limitMinor === undefined
     ? { item, quantity: line.quantity }
     : { item, quantity: line.quantity, limitMinor };
 }
 
-function readSingle(body: Line, side: Side): readonly LineRequest[] | Invalid {
+function readSingleItemLine(body: LineBody, side: Side): readonly LineRequest[] | Invalid {
   if (body.name !== undefined && body.sku !== undefined)
     return invalid("an order can have either name or sku, not both; leave one of them out");
   const line = readLine(body, side, () => "");
   return line instanceof Invalid ? line : [line];
 }
 
-export function readLines(body: Line, lines: readonly Line[], side: Side): readonly LineRequest[] | Invalid {
+export function readLines(
+  body: LineBody,
+  lines: readonly LineBody[],
+  side: Side,
+): readonly LineRequest[] | Invalid {
   if ((body.name ?? body.sku ?? body.quantity) !== undefined)
     return invalid(
       "an order can have either an item and its quantity or lines, not both; leave one of them out",
     );
-  const limit = Object.values(limitNames).find((name) => body[name] !== undefined);
+  const limit = Object.values(priceLimitFieldNames).find((name) => body[name] !== undefined);
   if (limit !== undefined)
     return invalid(`${limit} cannot be combined with lines; put it into the line that it is for`);
   const read: LineRequest[] = [];
@@ -125,12 +129,12 @@ export function readLines(body: Line, lines: readonly Line[], side: Side): reado
   return read;
 }
 
-/** Validates the combination of an order's fields. `orderForms` publishes the same rules as JSON Schema. */
+/** Validates the combination of an order's fields. `orderSchemas` publishes the same rules as JSON Schema. */
 export function readOrder(
   body: ValuesOf<typeof orderFields & typeof amountFields>,
 ): WithTicket<OrderRequest> | Invalid {
   const side = body.type ?? "buy";
-  const lines = body.lines === undefined ? readSingle(body, side) : readLines(body, body.lines, side);
+  const lines = body.lines === undefined ? readSingleItemLine(body, side) : readLines(body, body.lines, side);
   if (lines instanceof Invalid) return lines;
   // Optional fields are assigned to this object in place, because copying it would take longer than all the validation.
   const order: Mutable<WithTicket<OrderRequest>> = {
@@ -156,13 +160,13 @@ export function readOrder(
   return order;
 }
 
-function itemReferenceFields(side: Side, name: keyof typeof itemNames): Entries {
+function itemReferenceFields(side: Side, name: keyof typeof itemIdentifierFields): Entries {
   const limit = describe(`The ${side === "buy" ? "highest" : "lowest"} acceptable price per unit.`, price);
-  return { [name]: itemNames[name], quantity, [limitNames[side]]: optional(limit) };
+  return { [name]: itemIdentifierFields[name], quantity, [priceLimitFieldNames[side]]: optional(limit) };
 }
 
 /** Builds the JSON Schema, as published in OpenAPI, for the order lines that `readLines` accepts. */
-export function lineForms(side: Side): Reader {
+export function linesSchema(side: Side): Reader {
   const line = rawJsonSchema({
     title: side === "buy" ? "LineToBuy" : "LineToSell",
     oneOf: (["name", "id", "sku"] as const).map((name) => object("a line", itemReferenceFields(side, name))),
@@ -174,17 +178,17 @@ export function lineForms(side: Side): Reader {
  * Builds one schema for each valid form of a buy or sell order: by name, by sku, or with lines. Each also has the
  * `more` fields.
  */
-export function orderForms(side: Side, more: Entries = {}): readonly Reader[] {
+export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] {
   const selling = "By default `buy`. `sell` brings units into the stock, where the market allows it.";
   const ofSide =
     side === "buy"
       ? { type: optional(oneOfWords(side)), ...purchaseFields }
       : { type: describe(selling, oneOfWords(side)) };
-  const common = { ...ofSide, ...orderTexts, ...more };
+  const common = { ...ofSide, ...orderTextFields, ...more };
   const forms = [
     itemReferenceFields(side, "name"),
     itemReferenceFields(side, "sku"),
-    { lines: describe("Several items, each with its own limit of the price.", lineForms(side)) },
+    { lines: describe("Several items, each with its own limit of the price.", linesSchema(side)) },
   ];
   return forms.map((form) => object("an order", { ...form, ...common }));
 }
@@ -193,7 +197,7 @@ export const orderBody = publishAs(
   convert(object("an order", { ...orderFields, ...amountFields }), readOrder),
   {
     title: "NewOrder",
-    oneOf: [...orderForms("buy", amountFields), ...orderForms("sell")],
+    oneOf: [...orderSchemas("buy", amountFields), ...orderSchemas("sell")],
   },
 );
 

@@ -10,7 +10,7 @@ async function exportedNumbers(url: string, query: string): Promise<readonly num
     .map((row) => Number.parseInt(row, 10));
 }
 
-const numbersOf = (listed: readonly { number: number }[]): readonly number[] =>
+const ascendingOrderNumbers = (listed: readonly { number: number }[]): readonly number[] =>
   listed.map(({ number }) => number).reverse();
 
 test("each filter selects the same orders in GET /orders and in its CSV export", async (t) => {
@@ -50,7 +50,7 @@ test("each filter selects the same orders in GET /orders and in its CSV export",
     "name=Nothing": [],
     "after=0&before=3": [1, 2],
   })) {
-    assert.deepEqual(numbersOf(await ok(`GET /orders?${query}`)), numbers, query);
+    assert.deepEqual(ascendingOrderNumbers(await ok(`GET /orders?${query}`)), numbers, query);
     assert.deepEqual(await exportedNumbers(world.url, query), numbers, query);
   }
   for (const query of ["fulfillment=partial,shipped", "format=jsonl&payments=true"])
@@ -67,7 +67,7 @@ test("searching orders with `q` matches their current metadata values and tracki
   await ok("POST /orders/0/fulfillments/tracking", { id: 1, tracking: "DHL-0034" });
   const cases = { "élm s": [0], oak: [], typo: [], ASH: [1], "dhl-00": [0], address: [] };
   for (const [q, numbers] of Object.entries(cases))
-    assert.deepEqual(numbersOf(await ok(`GET /orders?q=${encodeURIComponent(q)}`)), numbers, q);
+    assert.deepEqual(ascendingOrderNumbers(await ok(`GET /orders?q=${encodeURIComponent(q)}`)), numbers, q);
 });
 
 test("the `uses` filter finds orders of an item and of its bundles, and `shippingMissed` those placed before it required shipping", async (t) => {
@@ -92,7 +92,7 @@ test("the `uses` filter finds orders of an item and of its bundles, and `shippin
     "uses=LP&shippingMissed=true": [],
     "uses=Nothing": [],
   })) {
-    assert.deepEqual(numbersOf(await ok(`GET /orders?${query}`)), numbers, query);
+    assert.deepEqual(ascendingOrderNumbers(await ok(`GET /orders?${query}`)), numbers, query);
     assert.deepEqual(await exportedNumbers(world.url, query), numbers, query);
   }
   await refused("malformed", "GET /orders?shippingMissed=true");

@@ -4,20 +4,23 @@ import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";
 import { periodParameters } from "../../http/exported.ts";
 import type { OrderSelection } from "../../http/exports/table-reads.ts";
-import { malformed, type Problem, unsupported } from "../../http/request/problem.ts";
+import { malformed, type Problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import { oneOfWords, text } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
 
-const anyState = `(${fulfillmentStates.join("|")})`;
+const anyStatePattern = `(${fulfillmentStates.join("|")})`;
 
-const states = field({ type: "string", pattern: `^${anyState}(,${anyState})*$` }, (value) => {
-  const given = new Set(String(value).split(","));
-  const known = fulfillmentStates.filter((state) => given.has(state));
-  return known.length === given.size
-    ? known
-    : mustBe('"unfulfilled", "partial" or "fulfilled", or several of them with commas', value);
-});
+const fulfillmentStatesField = field(
+  { type: "string", pattern: `^${anyStatePattern}(,${anyStatePattern})*$` },
+  (value) => {
+    const given = new Set(String(value).split(","));
+    const known = fulfillmentStates.filter((state) => given.has(state));
+    return known.length === given.size
+      ? known
+      : mustBe('"unfulfilled", "partial" or "fulfilled", or several of them with commas', value);
+  },
+);
 
 export const orderConditions = {
   name: parameter("Only orders with a line of this item.", text),
@@ -36,7 +39,7 @@ export const orderConditions = {
   status: parameter("Only orders with this status.", oneOfWords("filled", "cancelled")),
   fulfillment: parameter(
     "Only orders that are `unfulfilled`, `partial` or `fulfilled`. Separate several states with commas.",
-    states,
+    fulfillmentStatesField,
   ),
   after: parameter("Only higher numbers.", queryInteger(0)),
   before: parameter("Only lower numbers; the `next` of the previous page.", queryInteger(0)),
@@ -44,7 +47,7 @@ export const orderConditions = {
 
 export type OrderConditions = ValuesOf<typeof orderConditions>;
 
-export function orderSelection(conditions: OrderConditions): OrderSelection {
+export function toOrderSelection(conditions: OrderConditions): OrderSelection {
   const {
     name: item,
     since,
@@ -84,12 +87,14 @@ function withNumberAsRange(conditions: OrderConditions): OrderConditions {
 }
 
 /** Returns an error if an order filter is incomplete, or if the market's rules version is too old to support it. */
-export function unsupportedConditions(
+export function orderConditionsProblem(
   conditions: OrderConditions,
   rules: RulesNotice | undefined,
 ): Problem | undefined {
-  const { time, search, uses } = orderSelection(conditions);
-  if (uses !== undefined) return unsupported(rules, correctionsSince, "this filter");
+  const { time, search, uses } = toOrderSelection(conditions);
+  if (uses !== undefined) return rulesVersionProblem(rules, correctionsSince, "this filter");
   if (conditions.shippingMissed) return malformed("shippingMissed=true requires an item; name it with uses=");
-  return (search ?? time) && unsupported(rules, search === undefined ? 4 : integritySince, "this filter");
+  return (
+    (search ?? time) && rulesVersionProblem(rules, search === undefined ? 4 : integritySince, "this filter")
+  );
 }

@@ -61,14 +61,14 @@ describe("listing orders (GET /orders)", () => {
     };
     const all = Array.from({ length: 60 }, (_, n) => 59 - n);
     assert.deepEqual((await numbers("limit=25")).found, all);
-    world.market.looksAt = 10;
+    world.market.scannedRowsMax = 10;
     const { found, pages } = await numbers("limit=25");
     assert.deepEqual(found, all);
     assert.ok(pages >= 6, "pages are short");
     // The front-end keeps searching after an empty page, so the client sees none.
     assert.deepEqual(await numbers("customer=rare"), { found: [7], pages: 1 });
     assert.deepEqual((await numbers("customer=nobody")).found, []);
-    world.market.looksAt = Number.POSITIVE_INFINITY;
+    world.market.scannedRowsMax = Number.POSITIVE_INFINITY;
   });
 
   test("a page of orders shows one consistent state, even if orders are placed and cancelled between its partial reads", async () => {
@@ -82,7 +82,7 @@ describe("listing orders (GET /orders)", () => {
     const shown = async (list: ReturnType<typeof world.get>) =>
       (await list).body.list.map(({ number, status }) => [number, status]);
     // Split the search in two. The first part covers the newest orders, of which none matches.
-    market.looksAt = market.orders.length - 20;
+    market.scannedRowsMax = market.orders.length - 20;
     hold();
     const list = world.get("/orders?customer=rare");
     await until("the first part", () => sum("heldLists") > 0);
@@ -96,7 +96,7 @@ describe("listing orders (GET /orders)", () => {
       Number(headers.get("bazaar-position")),
     );
     assert.ok((listedAt ?? 0) < (placedAt ?? 0), "the position is that of the state that is shown");
-    market.looksAt = Number.POSITIVE_INFINITY;
+    market.scannedRowsMax = Number.POSITIVE_INFINITY;
     const later = [
       [placed.body.data.number, "filled"],
       [7, "cancelled"],

@@ -25,11 +25,11 @@ import {
 } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import {
+  addPositionHeader,
   type NodeHttpContext,
   readDeadlineMs,
-  reject,
+  rejectRequest,
   respond,
-  withPosition,
 } from "../../http/request/http-context.ts";
 import { listLimits } from "../../http/request/limits.ts";
 import { otherCustomerProblem } from "../../http/request/own-customer.ts";
@@ -40,11 +40,11 @@ import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { freshnessParameters, limit } from "../../http/schemas/url.ts";
 import type { HeldLease } from "../../http/services/read-positions.ts";
 import type { ListQuery, ReadResult } from "../../http/services/replica-client.ts";
-import { orderConditions, orderSelection, unsupportedConditions } from "./order-conditions.ts";
+import { orderConditions, orderConditionsProblem, toOrderSelection } from "./order-conditions.ts";
 
 export const orderFilters = { ...orderConditions, limit, ...freshnessParameters };
 
-interface OrdersRead {
+interface PendingOrdersRead {
   readonly filter: Extract<ListQuery, { kind: "orders" }>;
   readonly consistency: Consistency;
   readonly http: NodeHttpContext;
@@ -52,18 +52,18 @@ interface OrdersRead {
   readonly emptyAt?: Position;
 }
 
-type Rows = Extract<ReadResult, { kind: "rows" }>;
+type RowsResult = Extract<ReadResult, { kind: "rows" }>;
 
 export class OrderLists {
   readonly #services: ReadServices;
   readonly #lease: HeldLease;
   readonly #limiter: ConcurrencyLimiter;
-  readonly #pages: ListRenderer;
+  readonly #pageRenderer: ListRenderer;
 
   constructor(services: ReadServices, lease: HeldLease, pages: ListRenderer) {
     this.#services = services;
     this.#lease = lease;
-    this.#pages = pages;
+    this.#pageRenderer = pages;
     this.#limiter = new ConcurrencyLimiter(listLimits, services.changeMonitor);
   }
 
@@ -81,43 +81,43 @@ export class OrderLists {
     const refused =
       otherCustomerProblem(http, query.customer) ??
       (isLookUp ? undefined : http.caller.lacks(allowOperators("read")));
-    if (refused !== undefined) return reject(http, refused);
-    const early = unsupportedConditions(conditions, this.#services.replicas.rules);
-    if (early !== undefined) return reject(http, early);
+    if (refused !== undefined) return rejectRequest(http, refused);
+    const early = orderConditionsProblem(conditions, this.#services.replicas.rules);
+    if (early !== undefined) return rejectRequest(http, early);
     const filter = {
       kind: "orders",
-      ...orderSelection(conditions),
+      ...toOrderSelection(conditions),
       ...(buyer !== undefined && { customer: buyer }),
       limit,
     } as const;
     return whenPositionReached(this.#services, this.#lease, http, consistency, () =>
-      this.#limiter.run(http, () => this.#read({ http, filter, consistency })),
+      this.#limiter.run(http, () => this.#startRead({ http, filter, consistency })),
     );
   }
 
-  #read(list: OrdersRead): void {
+  #startRead(list: PendingOrdersRead): void {
     const { stale, atLeast } = list.consistency;
-    if (stale) return this.#ask(list, freshnessAt(atLeast));
+    if (stale) return this.#requestPage(list, freshnessAt(atLeast));
     const leaseLost = (): void => this.#readBehindBarrier(list);
     const ask = (at: Position): void => {
       const freshness = freshnessAtBoth(at, atLeast);
-      const answer = (found: ReadResult): void => this.#answer(list, freshness, found);
-      this.#ask(list, freshness, this.#lease.whileHeld(answer, leaseLost));
+      const answer = (found: ReadResult): void => this.#handlePage(list, freshness, found);
+      this.#requestPage(list, freshness, this.#lease.whileHeld(answer, leaseLost));
     };
     return this.#lease.whenCurrent(this.#services.now(), ask, leaseLost);
   }
 
-  #readBehindBarrier(list: OrdersRead): void {
+  #readBehindBarrier(list: PendingOrdersRead): void {
     this.#services.barriers.getPosition(readDeadlineMs(list.http), (at) => {
       if (at === undefined) failRead(list.http, list.consistency);
-      else this.#ask(list, freshnessAtBoth(at, list.consistency.atLeast));
+      else this.#requestPage(list, freshnessAtBoth(at, list.consistency.atLeast));
     });
   }
 
-  #ask(
-    list: OrdersRead,
+  #requestPage(
+    list: PendingOrdersRead,
     freshness: Freshness,
-    onAnswer = (found: ReadResult): void => this.#answer(list, freshness, found),
+    onAnswer = (found: ReadResult): void => this.#handlePage(list, freshness, found),
   ): void {
     const { replicas, now } = this.#services;
     const { filter } = list;
@@ -127,26 +127,28 @@ export class OrderLists {
     replicas.askList({ ...filter, limit: filter.limit + 1, withinMs }, freshness, deadlineMs, onAnswer);
   }
 
-  #answer(list: OrdersRead, freshness: Freshness, found: ReadResult): void {
+  #handlePage(list: PendingOrdersRead, freshness: Freshness, found: ReadResult): void {
     const { http, consistency, filter, emptyAt } = list;
     if (found.kind === "failed") return failRead(http, consistency);
     const { next, rows } = found;
     const isEmpty = rows[0] === 0;
     const at = position(Math.min(found.position, emptyAt ?? found.position));
     if (isEmpty && next !== undefined && this.#services.now() < http.startedMs + listLimits.continueMs)
-      return this.#ask({ ...list, filter: { ...filter, before: next }, emptyAt: at }, freshness);
+      return this.#requestPage({ ...list, filter: { ...filter, before: next }, emptyAt: at }, freshness);
     const seen = { ...found, position: at };
     const after = isEmpty ? this.#possiblyLostOrder(list) : undefined;
-    return after === undefined ? this.#show(list, seen) : this.#showUnlessLost(list, after, freshness, seen);
+    return after === undefined
+      ? this.#sendPage(list, seen)
+      : this.#sendPageUnlessCursorLost(list, after, freshness, seen);
   }
 
-  #show({ http, consistency, filter }: OrdersRead, found: Rows): void {
-    void this.#pages
+  #sendPage({ http, consistency, filter }: PendingOrdersRead, found: RowsResult): void {
+    void this.#pageRenderer
       .render({ ...found, limit: filter.limit, owner: http.caller.actor?.buyer })
       .then((page) => {
         if (page === undefined) return failRead(http, consistency);
         const headers = uncachedHeaders(this.#services, http, consistency.stale);
-        return respond(http, 200, page, withPosition(headers, found.position));
+        return respond(http, 200, page, addPositionHeader(headers, found.position));
       });
   }
 
@@ -154,7 +156,7 @@ export class OrderLists {
    * Returns the request's `after` if that order may have been lost in a restore, because it is newer than the backup.
    * Stale reads are not checked, because their client may know newer orders than the replica that answers.
    */
-  #possiblyLostOrder({ filter: { after }, consistency }: OrdersRead): OrderNumber | undefined {
+  #possiblyLostOrder({ filter: { after }, consistency }: PendingOrdersRead): OrderNumber | undefined {
     if (after === undefined || consistency.stale) return undefined;
     return orderNumberMayBeReused(this.#services.restorations, after) ? orderNumber(after) : undefined;
   }
@@ -163,13 +165,18 @@ export class OrderLists {
    * Sends the list, or an error if the order `after` was lost in a restore and its number is still unused. Without the
    * error, a client that polls from that number would silently miss the orders that reuse the lost numbers.
    */
-  #showUnlessLost(list: OrdersRead, after: OrderNumber, freshness: Freshness, found: Rows): void {
+  #sendPageUnlessCursorLost(
+    list: PendingOrdersRead,
+    after: OrderNumber,
+    freshness: Freshness,
+    found: RowsResult,
+  ): void {
     const { http, consistency } = list;
     const query = { kind: "order", number: after } as const;
     this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(http), (known) => {
       if (known.kind === "failed") failRead(http, consistency);
-      else if (tryReadOrder(known.rows) === undefined) reject(http, orderLost(after));
-      else this.#show(list, found);
+      else if (tryReadOrder(known.rows) === undefined) rejectRequest(http, orderLost(after));
+      else this.#sendPage(list, found);
     });
   }
 }

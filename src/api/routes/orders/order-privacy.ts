@@ -13,16 +13,16 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { withErasedEvents, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { header, type NodeHttpContext } from "../../http/request/http-context.ts";
+import { headerValue, type NodeHttpContext } from "../../http/request/http-context.ts";
 import { malformed, type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
-const wrongSecret = problem(
+const wrongSecretProblem = problem(
   "forbidden",
   "The secret does not match this order. Send the secret that came with the order, or omit it to see the order without customer and reference.",
 );
 
-const malformedSecret = malformed(
+const malformedSecretProblem = malformed(
   "an order's secret must be the 32 hexadecimal digits that were returned with the order",
 );
 
@@ -50,11 +50,12 @@ export function maySeeCustomer(
   number: OrderNumber,
   query: string | undefined,
 ): boolean | Problem {
-  const secret = query ?? header(request, "order-secret");
-  if (secret !== undefined && !/^[0-9a-f]{32}$/.test(secret)) return malformedSecret;
+  const secret = query ?? headerValue(request, "order-secret");
+  if (secret !== undefined && !/^[0-9a-f]{32}$/.test(secret)) return malformedSecretProblem;
   if (caller.lacks({ ...allowOperators("read", "checkout"), buyers: true }) === undefined) return true;
   if (secret === undefined) return false;
   return (
-    timingSafeEqual(Buffer.from(secret), Buffer.from(idempotencyKeys.orderSecret(number))) || wrongSecret
+    timingSafeEqual(Buffer.from(secret), Buffer.from(idempotencyKeys.orderSecret(number))) ||
+    wrongSecretProblem
   );
 }

@@ -14,13 +14,13 @@ import {
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 
-interface Cancelled {
+interface CancelledOrder {
   readonly path: string;
   /** A position at which the order existed and was not yet cancelled. */
   readonly before: Position;
 }
 
-async function cancelOne(world: World): Promise<Cancelled> {
+async function placeAndCancelOrder(world: World): Promise<CancelledOrder> {
   const placed = await world.post("/orders", { name: "FishCo", quantity: 1 });
   const path = `/orders/${placed.body.data.order_number}`;
   const before = world.market.position;
@@ -30,12 +30,12 @@ async function cancelOne(world: World): Promise<Cancelled> {
 }
 
 /** Returns the order's status in a reply, and the reply's Age header, which is null unless the reply may be stale. */
-const shownBy = ({ body, headers }: Answer) => [body.data.status, headers.get("age")];
-const cancelled = ["cancelled", null];
+const statusAndAge = ({ body, headers }: Answer) => [body.data.status, headers.get("age")];
+const freshlyCancelled = ["cancelled", null];
 
 /** Stops these replicas from applying anything after this position. */
-function holdAt(replicas: readonly FakeReplica[], position: Position | undefined): void {
-  for (const replica of replicas) replica.standsAt = position;
+function freezeReplicasAt(replicas: readonly FakeReplica[], position: Position | undefined): void {
+  for (const replica of replicas) replica.laggingPosition = position;
 }
 
 describe("reading an order through a front-end that has a lease", () => {
@@ -46,23 +46,23 @@ describe("reading an order through a front-end that has a lease", () => {
       leases.remainingMs = 2_000;
     },
   });
-  afterEach(() => holdAt(world.replicas, undefined));
+  afterEach(() => freezeReplicasAt(world.replicas, undefined));
 
   test("with a lease, a cancelled order is never shown as active even if followers lag, mostly without a read barrier", async () => {
     const leader = present(world.replicas[2], "the leader");
-    await until("a lease is held", () => leader.leases.begun > 0);
-    const { path, before } = await cancelOne(world);
-    holdAt(world.replicas.slice(0, 2), before);
-    const { barriers } = leader;
-    for (let i = 0; i < 6; i++) assert.deepEqual(shownBy(await world.get(path)), cancelled);
+    await until("a lease is held", () => leader.leases.sessionsBegun > 0);
+    const { path, before } = await placeAndCancelOrder(world);
+    freezeReplicasAt(world.replicas.slice(0, 2), before);
+    const { barrierCount: barriers } = leader;
+    for (let i = 0; i < 6; i++) assert.deepEqual(statusAndAge(await world.get(path)), freshlyCancelled);
     // A few barriers are allowed: the front-end falls back to one if a replica is slow to answer.
-    assert.ok(leader.barriers - barriers < 6, `${leader.barriers - barriers} barriers`);
+    assert.ok(leader.barrierCount - barriers < 6, `${leader.barrierCount - barriers} barriers`);
   });
 
   test("with consistency=stale, an order is read from a lagging replica, and the reply has an Age header", async () => {
-    const { path, before } = await cancelOne(world);
-    holdAt(world.replicas, before);
-    assert.deepEqual(shownBy(await world.get(`${path}?consistency=stale`)), ["filled", "0"]);
+    const { path, before } = await placeAndCancelOrder(world);
+    freezeReplicasAt(world.replicas, before);
+    assert.deepEqual(statusAndAge(await world.get(`${path}?consistency=stale`)), ["filled", "0"]);
   });
 });
 
@@ -71,30 +71,30 @@ describe("reading an order through a front-end that has no lease", () => {
 
   test("without a lease, the front-end uses a read barrier, so that a cancelled order is never shown as active", async () => {
     const leader = present(world.replicas[2], "the leader");
-    const { path, before } = await cancelOne(world);
-    holdAt(world.replicas.slice(0, 2), before);
-    const { barriers } = leader;
-    for (let i = 0; i < 6; i++) assert.deepEqual(shownBy(await world.get(path)), cancelled);
-    assert.ok(leader.barriers > barriers);
-    holdAt(world.replicas, undefined);
+    const { path, before } = await placeAndCancelOrder(world);
+    freezeReplicasAt(world.replicas.slice(0, 2), before);
+    const { barrierCount: barriers } = leader;
+    for (let i = 0; i < 6; i++) assert.deepEqual(statusAndAge(await world.get(path)), freshlyCancelled);
+    assert.ok(leader.barrierCount > barriers);
+    freezeReplicasAt(world.replicas, undefined);
   });
 
   test("reading an order with `atLeast` waits until the market has reached that position", async () => {
-    const { path } = await cancelOne(world);
+    const { path } = await placeAndCancelOrder(world);
     const reading = world.get(`${path}?atLeast=${world.market.position + 1}`);
     await world.post("/orders", { name: "FishCo", quantity: 1 });
-    assert.deepEqual(shownBy(await reading), cancelled);
+    assert.deepEqual(statusAndAge(await reading), freshlyCancelled);
   });
 
   test("without a leader, an uncancelled order is shown with an Age header, and an unknown order gets 503 rather than 404", async () => {
-    const { path, before } = await cancelOne(world);
+    const { path, before } = await placeAndCancelOrder(world);
     world.replicas[2]?.lead(1, undefined, false);
     await until("nobody leads", () =>
       world.events.some((event) => event.kind === "leader-seen" && event.leader === null),
     );
-    assert.deepEqual(shownBy(await world.get(path)), cancelled);
-    holdAt(world.replicas, before);
-    const [status, age] = shownBy(await world.get(path));
+    assert.deepEqual(statusAndAge(await world.get(path)), freshlyCancelled);
+    freezeReplicasAt(world.replicas, before);
+    const [status, age] = statusAndAge(await world.get(path));
     assert.equal(status, "filled");
     assert.ok(Number(age) >= Math.floor(orderTimes.leaderlessMs / 1_000));
     const startedMs = performance.now();

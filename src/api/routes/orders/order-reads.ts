@@ -3,8 +3,13 @@
 import type { OrderNumber } from "../../../lib/units.ts";
 import { readOrders } from "../../http/reads/decoding.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
-import { audienceOf } from "../../http/request/caller.ts";
-import { reject, respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
+import { callerAudience } from "../../http/request/caller.ts";
+import {
+  addPositionHeader,
+  rejectRequest,
+  respondData,
+  respondProblem,
+} from "../../http/request/http-context.ts";
 import { isVisibleToCaller } from "../../http/request/own-customer.ts";
 import { orderNotFound } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
@@ -18,7 +23,7 @@ export function lookUpOrder({
   consistency,
 }: Call<OrderNumber, { readonly secret?: string }>): void {
   const maySee = maySeeCustomer(context, http, number, query.secret);
-  if (typeof maySee !== "boolean") return reject(http, maySee);
+  if (typeof maySee !== "boolean") return rejectRequest(http, maySee);
   const seesCustomer = maySee || http.translator?.omitsCustomer === true;
   return context.lookups.run({
     http,
@@ -29,13 +34,13 @@ export function lookUpOrder({
     answer({ row: state, position: at, aged }) {
       const headers = uncachedHeaders(context, http, aged);
       if (state === undefined || !isVisibleToCaller(http, state.order))
-        return respondProblem(http, orderNotFound(number), withPosition(headers, at));
+        return respondProblem(http, orderNotFound(number), addPositionHeader(headers, at));
       const { position } = state.cancellation ?? state.order;
       const visible = seesCustomer ? state : redactForStrangers(state);
       return respondData(
         http,
-        context.renderer.for(audienceOf(http.caller)).order(visible),
-        withPosition(headers, position),
+        context.renderer.for(callerAudience(http.caller)).order(visible),
+        addPositionHeader(headers, position),
       );
     },
   });

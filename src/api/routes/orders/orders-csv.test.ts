@@ -60,7 +60,7 @@ test("the orders CSV writes amounts in yen without decimals", () => {
   assert.match(csvRows("JPY")({ order, cancellation: undefined }), /,filled,,1,FishCo,2,1799,3598,JPY,/);
 });
 
-function textsOf(text: string, raw: boolean): string {
+function csvCellForText(text: string, raw: boolean): string {
   const [line] = order.lines;
   assert.ok(line !== undefined);
   const strange = { ...order, lines: [{ ...line, name: text }], reference: text, customer: text };
@@ -84,8 +84,8 @@ for (const [text, cell] of [
   ["'=1", "'=1"],
 ] as const) {
   test(`the orders CSV writes the text ${text} so that a spreadsheet cannot run it as a formula, but --raw leaves it unchanged`, () => {
-    assert.equal(textsOf(text, false), cell);
-    assert.equal(textsOf(text, true), /[",]|^ /.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
+    assert.equal(csvCellForText(text, false), cell);
+    assert.equal(csvCellForText(text, true), /[",]|^ /.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
   });
 }
 

@@ -9,9 +9,9 @@ import { currencyDecimals } from "../../../market/definition/currency.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import type { OrderLine } from "../../../market/tables/order-line.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { decimal } from "../../../market/values/money.ts";
+import { formatMinorUnits } from "../../../market/values/money.ts";
 
-const columns = [
+const orderCsvColumns = [
   "order_number",
   "line",
   "position",
@@ -38,7 +38,7 @@ const noSkus: Skus = new Map();
  * Says which optional columns the orders CSV has. They come last, and are included only if the market uses their
  * feature.
  */
-export interface UsedColumns {
+export interface OptionalColumns {
   /** Whether to include the sku column. By default it is included if any item has a sku. */
   readonly hasSkus?: boolean;
   readonly hasReturns?: boolean;
@@ -52,8 +52,8 @@ export function csvHeader({
   hasReturns = false,
   hasLocations = false,
   hasRevenue = false,
-}: UsedColumns = {}): string {
-  return `${[...columns, ...(hasSkus ? ["sku"] : []), ...(hasReturns ? ["returned"] : []), ...(hasLocations ? ["from"] : []), ...(hasRevenue ? ["revenue"] : [])].join(",")}\r\n`;
+}: OptionalColumns = {}): string {
+  return `${[...orderCsvColumns, ...(hasSkus ? ["sku"] : []), ...(hasReturns ? ["returned"] : []), ...(hasLocations ? ["from"] : []), ...(hasRevenue ? ["revenue"] : [])].join(",")}\r\n`;
 }
 
 /**
@@ -67,7 +67,7 @@ const needsQuotes = /[",\r\n]|^ | $/;
  * formula could send them the sheet's contents. A formula can also start after a semicolon: in locales with a decimal
  * comma, spreadsheets split cells at semicolons, even inside quotes.
  */
-const formula = /(^|[;\t\r\n])(?=\s*[=+\-@＝＋－＠])/g;
+const formulaStart = /(^|[;\t\r\n])(?=\s*[=+\-@＝＋－＠])/g;
 
 function quoteCell(text: string): string {
   return needsQuotes.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
@@ -78,18 +78,18 @@ function quoteCell(text: string): string {
  * as text.
  */
 export function neutralizeFormula(text: string): string {
-  return quoteCell(text.replace(formula, "$1'"));
+  return quoteCell(text.replace(formulaStart, "$1'"));
 }
 
 /** Formats the locations that a line's units come from, as in `north: 2, south: 1`. */
-function sourcesOf({
+function formatSourceLocations({
   quantity: all,
   from = [{ location: defaultLocation, quantity: all }],
 }: OrderLine): string {
   return from.map(({ location, quantity }) => `${location}: ${quantity}`).join(", ");
 }
 
-export interface CsvOptions extends UsedColumns {
+export interface CsvOptions extends OptionalColumns {
   /** Keep all texts as clients wrote them, including formulas. */
   readonly raw?: boolean;
   readonly skus?: Skus;
@@ -121,13 +121,13 @@ export function csvRows(
     let rows = "";
     for (const [i, line] of lines.entries()) {
       const { id, name, quantity, priceMinor } = line;
-      const price = decimal(priceMinor, decimals);
-      const amount = decimal(priceMinor * quantity, decimals);
+      const price = formatMinorUnits(priceMinor, decimals);
+      const amount = formatMinorUnits(priceMinor * quantity, decimals);
       const sku = !hasSkus ? "" : `,${cell(skus.get(id) ?? "")}`;
       const returned = hasReturns ? `,${quantity - (remaining[i] ?? 0)}` : "";
       const kept = side === "buy" && cancellation === undefined ? (remaining[i] ?? 0) : 0;
-      const revenue = hasRevenue ? `,${decimal(priceMinor * kept, decimals)}` : "";
-      rows += `${number},${i + 1},${facts},${id},${cell(name)},${quantity},${price},${amount},${end}${sku}${returned}${hasLocations ? `,${cell(sourcesOf(line))}` : ""}${revenue}\r\n`;
+      const revenue = hasRevenue ? `,${formatMinorUnits(priceMinor * kept, decimals)}` : "";
+      rows += `${number},${i + 1},${facts},${id},${cell(name)},${quantity},${price},${amount},${end}${sku}${returned}${hasLocations ? `,${cell(formatSourceLocations(line))}` : ""}${revenue}\r\n`;
     }
     return rows;
   };

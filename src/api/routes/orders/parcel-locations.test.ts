@@ -1,34 +1,34 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-const places = ["north", "south", "reserve"];
-const one = { lines: [{ line: 0, quantity: 1 }] };
+const locationNames = ["north", "south", "reserve"];
+const oneUnitOfFirstLine = { lines: [{ line: 0, quantity: 1 }] };
 
 test("a parcel can ship from any location that has its units", async (t) => {
   const { ok, add, refused, world } = await shopFor(t);
-  for (const name of places) await ok("POST /locations", { name, sells: name !== "reserve" });
+  for (const name of locationNames) await ok("POST /locations", { name, sells: name !== "reserve" });
   let name = "";
   const stock = async (...units: number[]): Promise<void> => {
     name += "I";
     await add(name, { quantity: 0, requiresShipping: true });
     for (const [i, delta] of units.entries())
-      await ok(`PATCH /stocks/${name}`, { delta, location: places[i] });
+      await ok(`PATCH /stocks/${name}`, { delta, location: locationNames[i] });
   };
   const buy = async (quantity = 1, item = name): Promise<string> =>
-    `POST /orders/${(await ok("POST /orders", linesOf({ [item]: quantity }))).number}`;
+    `POST /orders/${(await ok("POST /orders", bodyWithLines({ [item]: quantity }))).number}`;
   /** Asserts the units for sale and on hand at each location, and that a correct stocktake changes neither number. */
   const expect = async (forSale: readonly number[], shelves: readonly number[]): Promise<void> => {
     for (const [i, onHand] of shelves.entries()) {
       const { quantity: free, held, committed } = (await ok(`GET /stocks/${name}`)).locations[i];
       const { locations } = await ok(`PATCH /stocks/${name}`, {
-        location: places[i],
+        location: locationNames[i],
         onHand,
         expected: free + held + committed,
       });
       assert.partialDeepStrictEqual(
         locations,
-        forSale.map((quantity, at) => ({ name: places[at], quantity, onHand: shelves[at] })),
+        forSale.map((quantity, at) => ({ name: locationNames[at], quantity, onHand: shelves[at] })),
       );
     }
   };
@@ -46,7 +46,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
     async () => {
       await stock(1, 1);
       const order = await buy(2);
-      await ok(`${order}/fulfillments`, { ...one, location: "south" });
+      await ok(`${order}/fulfillments`, { ...oneUnitOfFirstLine, location: "south" });
       await expect([0, 0], [1, 0]);
       assert.equal(
         (await ok("GET /changes?after=0")).some(({ kind }: { kind: string }) => kind === "units-rebooked"),
@@ -75,7 +75,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
       await expect([1, 0], [1, 0]);
       await ok(`${(await crossed()).b}/cancel`, { restock: false });
       await expect([0, 0], [0, 0]);
-      await ok(`${(await crossed()).b}/return`, { ...one, location: "north" });
+      await ok(`${(await crossed()).b}/return`, { ...oneUnitOfFirstLine, location: "north" });
       await expect([1, 0], [1, 0]);
     },
   );
@@ -85,7 +85,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
     async () => {
       await ok(`${(await crossed()).a}/fulfillments/cancel`, { id: 1 });
       await expect([0, 0], [1, 1]);
-      await ok(`${(await crossed()).a}/return`, one);
+      await ok(`${(await crossed()).a}/return`, oneUnitOfFirstLine);
       await expect([1, 0], [1, 1]);
     },
   );
@@ -118,7 +118,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
     async () => {
       await stock(1, 1);
       const order = await buy();
-      const hold = await ok("POST /holds", linesOf({ [name]: 1 }));
+      const hold = await ok("POST /holds", bodyWithLines({ [name]: 1 }));
       await ok(`${order}/fulfillments`, { location: "south" });
       assert.partialDeepStrictEqual((await ok(`GET /stocks/${name}`)).locations, [
         { held: 1, committed: 0 },

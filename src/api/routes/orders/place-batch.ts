@@ -6,7 +6,7 @@
 
 import { onAbandoned } from "../../http/request/abandoned-request.ts";
 import {
-  reject,
+  rejectRequest,
   respondInParts,
   respondInternalError,
   respondProblem,
@@ -16,7 +16,7 @@ import { readJsonBytes } from "../../http/request/json-body.ts";
 import { countError } from "../../http/request/metrics.ts";
 import type { Problem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
-import { actorOf, outcomesOf } from "../../http/route.ts";
+import { actorForCommands, getOutcomeCounts } from "../../http/route.ts";
 import {
   type ChangeStatus,
   changeHeaders,
@@ -27,7 +27,7 @@ import {
 import {
   identifyRequest,
   type RequestIdentity,
-  whenKeysReadable,
+  whenIdempotencyKeyReadable,
 } from "../../http/writes/request-identity.ts";
 import { withAdmission } from "../waiting-room/ticket.ts";
 import { readBatchBody } from "./batch-body.ts";
@@ -51,26 +51,32 @@ export function placeBatch(call: Call): void {
     // A batch whose client has disconnected gets no extra time for having queued, because its retry may be queued
     // behind it.
     const turnMs = isAbandoned ? http.startedMs : context.now();
-    await new Promise<void>((resolve) => whenKeysReadable(context, http, resolve));
+    await new Promise<void>((resolve) => whenIdempotencyKeyReadable(context, http, resolve));
     const batch = await readBatchBody(bytes, context.batchWindow.pause, (order) =>
       withAdmission(context, order),
     );
-    if ("status" in batch) return reject(http, batch);
+    if ("status" in batch) return rejectRequest(http, batch);
     const refused = ordersProblem(context, http, batch);
-    if (refused !== undefined) return reject(http, refused);
+    if (refused !== undefined) return rejectRequest(http, refused);
     const { orders } = batch;
     const { startedMs } = http;
     const unfit = await addStockWork(context, http, orders, context.batchWindow.deadline(startedMs, turnMs));
-    if (unfit !== undefined) return rejectChange(context, http, unfit, outcomesOf(call), orders.count);
+    if (unfit !== undefined) return rejectChange(context, http, unfit, getOutcomeCounts(call), orders.count);
     const { count, work } = orders;
     const identity = identifyRequest(context, http, context.now(), {
       count,
       content: orders.contentHash(),
     });
-    if ("status" in identity) return rejectChange(context, http, identity, outcomesOf(call), count);
+    if ("status" in identity) return rejectChange(context, http, identity, getOutcomeCounts(call), count);
     const admitted = context.batchWindow.begin(work, startedMs, turnMs);
-    const submission = new BatchSubmission(context, identity, orders, admitted, actorOf(context, http));
-    submission.numbers = http.logged?.batch();
+    const submission = new BatchSubmission(
+      context,
+      identity,
+      orders,
+      admitted,
+      actorForCommands(context, http),
+    );
+    submission.orderNumbers = http.logged?.startOrderList();
     submission.trace = http.logged?.trace;
     await submission.run();
     // Send the reply in the background, so that the next large batch need not wait until this client has read it.
@@ -84,9 +90,10 @@ export function placeBatch(call: Call): void {
  * Returns an error for the batch as a whole, if there is one. That is the case if all orders failed with the same 5xx
  * error, or if the batch's idempotency key was used for a different request and no order was newly executed.
  */
-function commonFailure(statuses: readonly ChangeStatus[]): Problem | undefined {
+function wholeBatchProblem(statuses: readonly ChangeStatus[]): Problem | undefined {
   return (
-    (statuses.every(isRepeated) ? statuses.find(isKeyReused)?.problem : undefined) ?? commonOutage(statuses)
+    (statuses.every(isReplayedOrKeyReused) ? statuses.find(isKeyReused)?.problem : undefined) ??
+    sharedServerError(statuses)
   );
 }
 
@@ -94,11 +101,11 @@ function isKeyReused({ problem }: ChangeStatus): boolean {
   return problem?.reason === "idempotency-key-reused";
 }
 
-function isRepeated(order: ChangeStatus): boolean {
+function isReplayedOrKeyReused(order: ChangeStatus): boolean {
   return order.replayed || isKeyReused(order);
 }
 
-function commonOutage(statuses: readonly ChangeStatus[]): Problem | undefined {
+function sharedServerError(statuses: readonly ChangeStatus[]): Problem | undefined {
   const problem = statuses[0]?.problem;
   if (problem === undefined || problem.status < 500) return undefined;
   return statuses.every((order) => order.problem === problem) ? problem : undefined;
@@ -107,11 +114,11 @@ function commonOutage(statuses: readonly ChangeStatus[]): Problem | undefined {
 async function answerBatch(
   call: Call,
   identity: RequestIdentity,
-  { statuses, reply, orderMs }: BatchSubmission,
+  { statuses, reply, durationMs: orderMs }: BatchSubmission,
 ): Promise<void> {
   const { context, http } = call;
-  const counts = outcomesOf(call);
-  const failure = commonFailure(statuses);
+  const counts = getOutcomeCounts(call);
+  const failure = wholeBatchProblem(statuses);
   const status = failure?.status ?? 200;
   let position = 0;
   let replayed = true;

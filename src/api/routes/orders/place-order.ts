@@ -6,10 +6,10 @@ import type { OrderRequest } from "../../../features/orders/order-request.ts";
 import { correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import type { HttpContext } from "../../http/request/http-context.ts";
-import { type Problem, problem, unsupported } from "../../http/request/problem.ts";
+import { type Problem, problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
-const sellOrdersForbidden = problem(
+const sellOrdersForbiddenProblem = problem(
   "unauthorized",
   "Orders of type sell need a key with the scopes checkout and stock.",
 );
@@ -48,13 +48,13 @@ export function ordersProblem(
   { namesSku, namesLocations, sells, hasAdjustments, adjustsShipping, hasMetadata }: OrderTraits,
 ): Problem | undefined {
   const refused =
-    (namesSku ? unsupported(context.replicas.rules, 2, "skus") : undefined) ??
-    (namesLocations ? unsupported(context.replicas.rules, stockSince, "locations") : undefined) ??
+    (namesSku ? rulesVersionProblem(context.replicas.rules, 2, "skus") : undefined) ??
+    (namesLocations ? rulesVersionProblem(context.replicas.rules, stockSince, "locations") : undefined) ??
     (hasAdjustments || hasMetadata
-      ? unsupported(context.replicas.rules, integritySince, "adjustments and metadata")
+      ? rulesVersionProblem(context.replicas.rules, integritySince, "adjustments and metadata")
       : undefined) ??
     (adjustsShipping
-      ? unsupported(context.replicas.rules, correctionsSince, "discounts and taxes of the shipping")
+      ? rulesVersionProblem(context.replicas.rules, correctionsSince, "discounts and taxes of the shipping")
       : undefined) ??
     (hasAdjustments ? caller.lacks(allowOperators("checkout")) : undefined);
   if (refused !== undefined) return refused;
@@ -62,6 +62,7 @@ export function ordersProblem(
   // Refuse strangers explicitly: a market without an operator token may have been switched to open access since it
   // started.
   return (
-    caller.lacks(allowOperators("stock")) ?? (caller.actor === undefined ? sellOrdersForbidden : undefined)
+    caller.lacks(allowOperators("stock")) ??
+    (caller.actor === undefined ? sellOrdersForbiddenProblem : undefined)
   );
 }

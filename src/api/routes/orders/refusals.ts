@@ -1,16 +1,16 @@
 /** The HTTP errors for refused orders and cancellations. */
 
-import { decimal } from "../../../market/values/money.ts";
+import { formatMinorUnits } from "../../../market/values/money.ts";
 import { commonErrorKinds, orderNotFound } from "../../http/request/problem.ts";
 import { optional } from "../../http/schemas/reader.ts";
 import { integer, string, timestamp } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
-import { itemFacts, productFacts, quantityFacts, quote } from "../items/refusals.ts";
+import { itemErrorFields, productErrorFields, quantityErrorFields, quote } from "../items/refusals.ts";
 
 const formatIsoTime = (ms: number | undefined): string | undefined =>
   ms === undefined ? undefined : new Date(ms).toISOString();
 
-const adjustmentFaults: Readonly<Record<string, string>> = {
+const adjustmentErrorMessages: Readonly<Record<string, string>> = {
   "unknown-line": "An adjustment names a line that the order does not have. Lines count from 0.",
   "negative-total": "The discounts exceed the goods and all other adjustments.",
   "exceeds-shipping": "The discounts of the shipping exceed the shipping charge.",
@@ -21,13 +21,13 @@ export const orderRefusals: Views["refusals"] = {
   "item-retired": {
     status: 409,
     meaning: "The item is no longer sold.",
-    facts: itemFacts,
+    facts: itemErrorFields,
     message: ({ name }) => `${quote(name)} is no longer sold.`,
   },
   "not-on-sale": {
     status: 409,
     meaning: "The item cannot be bought at this time.",
-    facts: { ...itemFacts, availableFrom: optional(timestamp), availableUntil: optional(timestamp) },
+    facts: { ...itemErrorFields, availableFrom: optional(timestamp), availableUntil: optional(timestamp) },
     values: ({ name, line, from, until }) => ({
       name,
       line,
@@ -42,29 +42,29 @@ export const orderRefusals: Views["refusals"] = {
   "customer-required": {
     status: 422,
     meaning: "The item is limited for each customer: add `customer`.",
-    facts: itemFacts,
+    facts: itemErrorFields,
     message: ({ name }) => `${quote(name)} has a limit per customer. Add the customer field to the order.`,
   },
   "customer-limit": {
     status: 409,
     meaning: "The customer has as many units as are allowed.",
-    facts: { ...itemFacts, ...quantityFacts, ...productFacts },
+    facts: { ...itemErrorFields, ...quantityErrorFields, ...productErrorFields },
     message: ({ name, product = name, requested, available }) =>
       `The order exceeds the limit per customer: this customer can have ${available} more of ${quote(product)}, not ${requested}.`,
   },
   "price-changed": {
     status: 409,
     meaning: "The price is beyond the order's limit.",
-    facts: { ...itemFacts, priceMinor: integer, limitMinor: integer },
+    facts: { ...itemErrorFields, priceMinor: integer, limitMinor: integer },
     message: ({ name, priceMinor, limitMinor }, { renderer: { digits, currency } }) =>
-      `${quote(name)} costs ${decimal(priceMinor, digits)} ${currency}, which is beyond the order's price limit of ${decimal(limitMinor, digits)}.`,
+      `${quote(name)} costs ${formatMinorUnits(priceMinor, digits)} ${currency}, which is beyond the order's price limit of ${formatMinorUnits(limitMinor, digits)}.`,
   },
   "invalid-adjustments": {
     status: 422,
     meaning: "The adjustments do not fit the order. No payment was decided.",
     facts: { why: string },
     message: ({ why }) =>
-      `${adjustmentFaults[why]} Nothing was ordered: correct the adjustments, and send the request again.`,
+      `${adjustmentErrorMessages[why]} Nothing was ordered: correct the adjustments, and send the request again.`,
   },
   "side-not-allowed": {
     status: 422,

@@ -1,11 +1,11 @@
 /**
- * The request field `restock`. With `false`, a return, cancellation or release writes its units off instead of
+ * The request field `restockField`. With `false`, a return, cancellation or release writes its units off instead of
  * restocking them.
  */
 import { flag } from "../../http/schemas/fields.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 
-export const restock = optional(
+export const restockField = optional(
   describe("`false`: the units are written off, instead of being sold again.", flag),
 );
 

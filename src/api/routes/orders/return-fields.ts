@@ -14,16 +14,16 @@ import {
   type Reader,
   type ValuesOf,
 } from "../../http/schemas/reader.ts";
-import { restock } from "./restock.ts";
+import { restockField } from "./restock.ts";
 
 const { linesPerOrder } = requestLimits;
 
-export const lineUnits = {
+export const lineUnitsFields = {
   line: describe("The line's index in the order, from 0.", integerIn(0, linesPerOrder - 1)),
   quantity,
 };
 
-export const distinctLines = <Line extends { readonly line: number }>(
+export const distinctLinesSchema = <Line extends { readonly line: number }>(
   line: Reader<Line>,
 ): Reader<readonly Line[]> =>
   convert(list("lines", line, linesPerOrder), (all) => {
@@ -34,14 +34,14 @@ export const distinctLines = <Line extends { readonly line: number }>(
   });
 
 const returnedLine = {
-  ...lineUnits,
+  ...lineUnitsFields,
   fulfilled: optional(describe("Whether the units were shipped. Required if the line has both kinds.", flag)),
 };
 
-export const returnedLines = distinctLines(object("a returned line", returnedLine));
+export const returnedLines = distinctLinesSchema(object("a returned line", returnedLine));
 
 export const returnFields = {
-  restock,
+  restock: restockField,
   location: optional(describe("Where the returned units go. By default to where they came from.", text)),
   refundMinor: optional(
     describe("By default the returned units' price, with their share of discounts and tax.", integerIn(0)),
@@ -49,7 +49,7 @@ export const returnFields = {
 };
 
 /** A JSON Schema for the combination that `readReturn` refuses: `restock: false` together with a `location`. */
-export const writeOffWithLocation = {
+export const writeOffWithLocationSchema = {
   required: ["restock", "location"],
   properties: { restock: { const: false } },
 };

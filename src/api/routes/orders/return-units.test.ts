@@ -4,7 +4,7 @@ import { shareWorld, statusAndReason } from "../../../processes/frontend/testing
 
 const world = shareWorld();
 
-interface Shown {
+interface OrderReply {
   readonly status: string;
   readonly returns?: readonly { readonly lines: unknown; readonly restocked: boolean }[];
 }
@@ -23,9 +23,11 @@ test("partial returns are listed when the order is read later, and no more units
     { lines: back.lines, restocked: true },
     { lines: back.lines, restocked: false },
   ];
-  const shown = async (path: string): Promise<Shown> => {
-    const { data } = (await world.get(path)).body as unknown as { readonly data: Shown | readonly Shown[] };
-    return (Array.isArray(data) ? data[0] : data) as Shown;
+  const shown = async (path: string): Promise<OrderReply> => {
+    const { data } = (await world.get(path)).body as unknown as {
+      readonly data: OrderReply | readonly OrderReply[];
+    };
+    return (Array.isArray(data) ? data[0] : data) as OrderReply;
   };
   for (const path of ["/orders/0", "/orders"]) {
     const { status, returns } = await shown(path);

@@ -5,9 +5,9 @@ import { allowOperators } from "../../http/request/caller.ts";
 import { noteField, route, submit } from "../../http/route.ts";
 import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts";
 import { data, integer, reply } from "../../http/schemas/replies.ts";
-import { quantityFacts } from "../items/refusals.ts";
-import { readReturn, returnedLines, returnFields, writeOffWithLocation } from "./return-fields.ts";
-import { orderInPath, orderReply, returnDestinationFields, returnedUnits } from "./schemas.ts";
+import { quantityErrorFields } from "../items/refusals.ts";
+import { readReturn, returnedLines, returnFields, writeOffWithLocationSchema } from "./return-fields.ts";
+import { orderInPath, orderReply, returnDestinationFields, returnedUnitsFields } from "./schemas.ts";
 
 const returnBody = convert(
   object("a return", { lines: returnedLines, ...returnFields, ...noteField }),
@@ -26,7 +26,7 @@ export const api = featureApi({
       parameter: orderInPath,
       body: annotate(returnBody, {
         title: "NewReturn",
-        not: writeOffWithLocation,
+        not: writeOffWithLocationSchema,
         examples: [{ lines: [{ line: 0, quantity: 1 }] }],
       }),
       reply: data(orderReply),
@@ -58,12 +58,14 @@ export const api = featureApi({
     "return-too-large": {
       status: 409,
       meaning: "The buyer has fewer units of this line. `available` says how many.",
-      facts: { line: integer, ...quantityFacts },
+      facts: { line: integer, ...quantityErrorFields },
       message: ({ line, requested, available }) =>
         `Only ${available} units of line ${line} can still be returned, not ${requested}.`,
     },
   },
   changes: {
-    "units-returned": { returned: reply({ number: integer, ...returnedUnits }, returnDestinationFields) },
+    "units-returned": {
+      returned: reply({ number: integer, ...returnedUnitsFields }, returnDestinationFields),
+    },
   },
 });

@@ -43,18 +43,18 @@ const sourceLocations = describe(
   array(namedSchema("LineSource", reply({ location: string, quantity: integer }))),
 );
 
-const uses = describe(
+const usedItemsSchema = describe(
   "What each unit took of other items.",
   array(reply({ id: integer, name: string, units: integer }, { from: sourceLocations })),
 );
 
-const line = namedSchema(
+const orderLineSchema = namedSchema(
   "OrderLine",
   reply(
     { id: integer, name: string, quantity: integer, price: decimal, priceMinor: integer },
     {
       from: sourceLocations,
-      uses,
+      uses: usedItemsSchema,
       unfulfilled: describe("For a line that requires shipping: the units still to ship.", integer),
       fulfilled: describe(
         "For a line that requires shipping: the units that were shipped and not returned.",
@@ -65,14 +65,14 @@ const line = namedSchema(
 );
 
 /** The schemas of the required and the optional fields that `Renderer.purchase` writes. */
-export const purchaseFacts = {
-  lines: array(line),
+export const purchaseRequiredFields = {
+  lines: array(orderLineSchema),
   total: describe("In the currency's main unit.", decimal),
   totalMinor: describe("In the currency's smallest unit, such as cents.", integer),
   currency: string,
   at: timestamp,
 };
-export const purchaseDetails = {
+export const purchaseOptionalFields = {
   name: describe("`name`, `quantity` and `price` are absent if there are several lines.", string),
   quantity: integer,
   price: decimal,
@@ -81,17 +81,17 @@ export const purchaseDetails = {
 };
 
 /** The fields of an order in replies. The order number appears under each of its field names. */
-const orderFacts = {
+const orderRequiredFields = {
   number: integer,
   order_number: describe("The same as `number`.", integer),
   type: stringEnum("buy", "sell"),
   status: stringEnum("filled", "cancelled"),
-  ...purchaseFacts,
+  ...purchaseRequiredFields,
 };
 
 const lineUnits = { line: describe("The line's index in the order, from 0.", integer), quantity: integer };
 
-export const returnedUnits = {
+export const returnedUnitsFields = {
   lines: array(reply(lineUnits, { fulfilled: describe("Only if the units had been shipped.", boolean) })),
   restocked: describe("Whether the units returned to the stock. Otherwise they were written off.", boolean),
 };
@@ -105,7 +105,7 @@ export const returnDestinationFields = {
   exchangedFor: describe("The order towards which the refund was credited. Do not pay it out.", integer),
 };
 
-const breakdown = describe(
+const refundBreakdownSchema = describe(
   "What the refund gives back. Without included taxes, the amounts add up to `refundMinor`.",
   namedSchema(
     "RefundBreakdown",
@@ -119,24 +119,24 @@ const breakdown = describe(
   ),
 );
 
-const refundFacts = {
+const refundCommonFields = {
   refundId: describe("An order numbers its returns, refunds and cancellation together, from 1.", integer),
-  breakdown,
+  breakdown: refundBreakdownSchema,
   reversedAt: describe("When the refund was reversed.", timestamp),
 };
 
-const refundDetails = { reference: string, of: stringEnum(...refundedParts), line: integer };
+const refundOptionalFields = { reference: string, of: stringEnum(...refundedParts), line: integer };
 
 const orderReturn = namedSchema(
   "OrderReturn",
-  reply({ at: timestamp, ...returnedUnits }, { ...returnDestinationFields, ...refundFacts }),
+  reply({ at: timestamp, ...returnedUnitsFields }, { ...returnDestinationFields, ...refundCommonFields }),
 );
 
 export const metadataReply = rawJsonSchema({ type: "object", additionalProperties: string });
 
-export const fulfillment = { id: integer, lines: array(reply(lineUnits)) };
+export const fulfillmentFields = { id: integer, lines: array(reply(lineUnits)) };
 
-export const orderDetails = {
+export const orderOptionalFields = {
   adjustments: array(
     namedSchema(
       "Adjustment",
@@ -149,8 +149,8 @@ export const orderDetails = {
   grandTotalMinor: describe("What was paid: the goods and the adjustments. Absent: `totalMinor`.", integer),
   refundMinor: describe("What the cancellation refunds.", integer),
   refundId: describe("The id of the cancellation's refund.", integer),
-  refundBreakdown: breakdown,
-  refundReversedAt: refundFacts.reversedAt,
+  refundBreakdown: refundBreakdownSchema,
+  refundReversedAt: refundCommonFields.reversedAt,
   refundedMinor: describe(
     "The sum over returns, refunds and the cancellation, less reversals. Absent: 0.",
     integer,
@@ -160,7 +160,7 @@ export const orderDetails = {
     array(
       namedSchema(
         "OrderRefund",
-        reply({ at: timestamp, refundMinor: integer }, { ...refundDetails, ...refundFacts }),
+        reply({ at: timestamp, refundMinor: integer }, { ...refundOptionalFields, ...refundCommonFields }),
       ),
     ),
   ),
@@ -179,7 +179,7 @@ export const orderDetails = {
     namedSchema(
       "Fulfillment",
       reply(
-        { at: timestamp, ...fulfillment },
+        { at: timestamp, ...fulfillmentFields },
         { location: string, tracking: string, cancelledAt: timestamp },
       ),
     ),
@@ -187,24 +187,24 @@ export const orderDetails = {
 };
 
 /** The schemas of an order's later events (shipments, refunds, changed metadata) in the change feed. */
-export const eventSchemas = {
+export const orderEventSchemas = {
   "order-fulfilled": {
-    fulfillment: reply({ number: integer, ...fulfillment }, { location: string, tracking: string }),
+    fulfillment: reply({ number: integer, ...fulfillmentFields }, { location: string, tracking: string }),
   },
   "fulfillment-cancelled": { fulfillment: reply({ number: integer, id: integer }) },
-  "order-refunded": { refund: reply({ number: integer, refundMinor: integer }, refundDetails) },
+  "order-refunded": { refund: reply({ number: integer, refundMinor: integer }, refundOptionalFields) },
   "refund-reversed": { reversal: reply({ number: integer, refundId: integer, refundMinor: integer }) },
   "tracking-changed": { fulfillment: reply({ number: integer, id: integer }, { tracking: string }) },
   "order-changed": { changed: reply({ number: integer, metadata: metadataReply }) },
 };
 
-export const placedOrder = namedSchema(
+export const placedOrderReply = namedSchema(
   "PlacedOrder",
   reply(
-    { ...orderFacts, transaction_number: describe("The same as `number`.", integer) },
+    { ...orderRequiredFields, transaction_number: describe("The same as `number`.", integer) },
     {
-      ...purchaseDetails,
-      ...orderDetails,
+      ...purchaseOptionalFields,
+      ...orderOptionalFields,
       cancelledAt: describe("This and `returns` appear only when a payment is settled again.", timestamp),
       returns: array(orderReturn),
       secret: describe(
@@ -217,9 +217,9 @@ export const placedOrder = namedSchema(
 
 export const orderReply = namedSchema(
   "Order",
-  reply(orderFacts, {
-    ...purchaseDetails,
-    ...orderDetails,
+  reply(orderRequiredFields, {
+    ...purchaseOptionalFields,
+    ...orderOptionalFields,
     cancelledAt: timestamp,
     returns: describe(
       "The order stays `filled`. Cancelling it later returns only the rest.",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
 test("a parcel's tracking text can be corrected and removed, and is erased together with the customer", async (t) => {
   const { ok, add, refused } = await shopFor(t);
@@ -8,7 +8,7 @@ test("a parcel's tracking text can be corrected and removed, and is erased toget
   const change = async (tracking: string | null) =>
     (await ok(route, { id: 1, tracking })).fulfillments[0].tracking;
   await add("LP", { quantity: 1, requiresShipping: true });
-  await ok("POST /orders", { ...linesOf({ LP: 1 }), customer: "ann" });
+  await ok("POST /orders", { ...bodyWithLines({ LP: 1 }), customer: "ann" });
   await ok("POST /orders/0/fulfillments", { tracking: "DHL 1" });
   assert.deepEqual([await change(null), await change("DHL 2")], [undefined, "DHL 2"]);
   assert.deepEqual((await ok("GET /orders/0/history")).at(-1).fulfillment, {

@@ -10,16 +10,16 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { answerFailure } from "../../http/handler-failure.ts";
+import { respondHandlerFailure } from "../../http/handler-failure.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import {
+  addPositionHeader,
   isLastReplySent,
   respond,
   respondData,
   respondProblem,
-  withPosition,
 } from "../../http/request/http-context.ts";
 import { listLimits } from "../../http/request/limits.ts";
 import { type Problem, problem, readTimedOut } from "../../http/request/problem.ts";
@@ -38,16 +38,16 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
-import { fileRefused } from "../imports/import-items.ts";
+import { fileRefusedError } from "../imports/import-items.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
 import { fulfillmentRoutes } from "../orders/fulfillments-api.ts";
-import { openOrders, Picker } from "../orders/open-orders.ts";
-import { orderDetails, orderInPath } from "../orders/schemas.ts";
+import { orderInPath, orderOptionalFields } from "../orders/schemas.ts";
+import { readUnshippedOrders, StockPicker } from "../orders/unshipped-orders.ts";
 import { importParcels } from "./import-parcels.ts";
 import { parcelRowsMax } from "./parcel-file.ts";
 
-const units = { id: integer, name: string, quantity: integer };
-const { metadata, fulfillment, fulfillments } = orderDetails;
+const itemUnitsFields = { id: integer, name: string, quantity: integer };
+const { metadata, fulfillment, fulfillments } = orderOptionalFields;
 
 const packingReply = namedSchema(
   "PackingOrder",
@@ -55,10 +55,10 @@ const packingReply = namedSchema(
     {
       number: integer,
       at: timestamp,
-      lines: array(reply(units, { unfulfilled: integer, fulfilled: integer })),
+      lines: array(reply(itemUnitsFields, { unfulfilled: integer, fulfilled: integer })),
       parts: describe(
         "What the unshipped units take from the shelves.",
-        array(reply({ line: integer, ...units, location: string })),
+        array(reply({ line: integer, ...itemUnitsFields, location: string })),
       ),
       fullyRefunded: describe("The buyer has got the whole payment back.", boolean),
     },
@@ -84,7 +84,7 @@ const importReply = namedSchema(
   }),
 );
 
-const importInterrupted = problem(
+const importInterruptedProblem = problem(
   "outcome-unknown",
   "No answer came in time, so only some parcels may be recorded. Import the file again: none is recorded twice.",
 );
@@ -93,15 +93,15 @@ const importInterrupted = problem(
  * Returns an error handler that answers the request: with `timedOut` if the market did not respond, and otherwise with
  * 500.
  */
-const onFailure =
+const failureResponder =
   (call: Call, timedOut: Problem) =>
   (error: unknown): void => {
     if (!(error instanceof TableUnavailable))
-      answerFailure(call, error, "request", "It can be repeated safely.");
+      respondHandlerFailure(call, error, "request", "It can be repeated safely.");
     else if (!isLastReplySent(call.http)) respondProblem(call.http, timedOut);
   };
 
-async function listOrders({
+async function listOrdersToShip({
   context,
   http,
   query,
@@ -109,39 +109,39 @@ async function listOrders({
   const { limit: wanted = requestLimits.pageDefault, ...conditions } = query;
   const reads = await TableReads.open(context);
   const states: OrderState[] = [];
-  for await (const found of openOrders(reads, conditions)) if (states.push(...found) > wanted) break;
-  const { orders } = await new Picker(reads).pick(states.slice(0, wanted));
+  for await (const found of readUnshippedOrders(reads, conditions)) if (states.push(...found) > wanted) break;
+  const { orders } = await new StockPicker(reads).pick(states.slice(0, wanted));
   const next = states.length > wanted ? `${orders.at(-1)?.number}` : undefined;
   respond(
     http,
     200,
     JSON.stringify({ data: orders, next }),
-    withPosition(uncachedHeaders(context, http, false), reads.position),
+    addPositionHeader(uncachedHeaders(context, http, false), reads.position),
   );
 }
 
-async function showOrder({ context, http, parameter: number }: Call<OrderNumber>): Promise<void> {
+async function showOrderToShip({ context, http, parameter: number }: Call<OrderNumber>): Promise<void> {
   const reads = await TableReads.open(context);
   const state = await reads.order(number);
-  const headers = withPosition(uncachedHeaders(context, http, false), reads.position);
+  const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
   if (state?.order.details?.shipping === undefined)
     return respondProblem(
       http,
       problem("order-not-found", `There is no order ${number} with items that require shipping.`),
       headers,
     );
-  const { orders } = await new Picker(reads).pick([state]);
+  const { orders } = await new StockPicker(reads).pick([state]);
   return respondData(http, JSON.stringify(orders[0]), headers);
 }
 
-function start({ changeMonitor }: RouteContext) {
+function startPackingState({ changeMonitor }: RouteContext) {
   const lists = new ConcurrencyLimiter(listLimits, changeMonitor);
   return { lists, imports: new ImportSlot(), tick: (nowMs: number) => lists.tick(nowMs) };
 }
-type Packing = ReturnType<typeof start>;
+type PackingState = ReturnType<typeof startPackingState>;
 
 export const api = featureApi({
-  start,
+  start: startPackingState,
   routes: [
     route("GET /to-ship", {
       summary: "List the orders that have units to ship, oldest first.",
@@ -152,8 +152,8 @@ export const api = featureApi({
         limit,
       },
       reply: page(packingReply),
-      handle: (call, { lists }: Packing) =>
-        lists.run(call.http, () => void listOrders(call).catch(onFailure(call, readTimedOut))),
+      handle: (call, { lists }: PackingState) =>
+        lists.run(call.http, () => void listOrdersToShip(call).catch(failureResponder(call, readTimedOut))),
     }),
     route("GET /to-ship/:number", {
       summary: "Look up an order that requires shipping, also after it was shipped.",
@@ -163,7 +163,7 @@ export const api = featureApi({
       query: {},
       reply: data(packingReply),
       errors: ["order-not-found"],
-      handle: (call) => void showOrder(call).catch(onFailure(call, readTimedOut)),
+      handle: (call) => void showOrderToShip(call).catch(failureResponder(call, readTimedOut)),
     }),
     route("POST /to-ship/import", {
       summary: `Record parcels from a table of up to ${parcelRowsMax} rows, as text or an .xlsx workbook. Its columns are order and tracking, and optionally location, line and quantity. Importing it again changes nothing.`,
@@ -177,9 +177,11 @@ export const api = featureApi({
       },
       unreadBody: { "text/csv": annotate(string, { examples: ["order,tracking\n0,DHL 0034\n"] }) },
       reply: data(importReply),
-      errors: [fileRefused, "import-in-progress", "outcome-unknown", "internal"],
-      handle: (call, { imports }: Packing) =>
-        imports.run(call.http, () => importParcels(call).catch(onFailure(call, importInterrupted))),
+      errors: [fileRefusedError, "import-in-progress", "outcome-unknown", "internal"],
+      handle: (call, { imports }: PackingState) =>
+        imports.run(call.http, () =>
+          importParcels(call).catch(failureResponder(call, importInterruptedProblem)),
+        ),
     }),
     ...fulfillmentRoutes("/to-ship", {
       allow: allowOperators("checkout", "fulfill"),

@@ -7,7 +7,7 @@ import type { Refusal } from "../../../app/schema.ts";
 import { linesToShip } from "../../../features/orders/fulfillments.ts";
 import { repeatsLine } from "../../../features/orders/returns.ts";
 import { type OrderNumber, position } from "../../../lib/units.ts";
-import { fulfillmentOf } from "../../../market/changes/order-units.ts";
+import { fulfillmentStateOf } from "../../../market/changes/order-units.ts";
 import { isFullyRefunded, packingOrder } from "../../../market/changes/packing-order.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { LineQuantities } from "../../../market/tables/order-events.ts";
@@ -16,20 +16,20 @@ import { foldName } from "../../../market/values/names.ts";
 import { stockSince } from "../../../market/versions.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { respondData, respondProblem } from "../../http/request/http-context.ts";
-import { actorOf, type Call } from "../../http/route.ts";
-import { explainRefusal } from "../../http/writes/change-result.ts";
+import { actorForCommands, type Call } from "../../http/route.ts";
+import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { receiveFile } from "../imports/file-body.ts";
-import { fileRefusalOf } from "../imports/import-items.ts";
-import { submitIdentified } from "../imports/import-submission.ts";
+import { fileRefusedProblem } from "../imports/import-items.ts";
+import { submitWithRequestId } from "../imports/import-submission.ts";
 import { importLimits } from "../imports/limits.ts";
 import { type ParcelRow, readParcelFile } from "./parcel-file.ts";
 
 type ImportCall = Call<undefined, { readonly dryRun?: boolean }>;
 
-const ordersAtOnce = 32;
+const concurrentOrdersMax = 32;
 
 /** Builds the `fulfill` command for one parcel's rows. Returns an error message if the rows contradict each other. */
-function shipmentOf(state: OrderState, rows: readonly ParcelRow[]) {
+function buildFulfillCommand(state: OrderState, rows: readonly ParcelRow[]) {
   const { order, tracking = "", location } = rows[0] as ParcelRow;
   const lines = rows.flatMap(({ units }) => units ?? []);
   if (repeatsLine(lines) || (lines.length > 0 && lines.length < rows.length))
@@ -52,7 +52,7 @@ function shipmentOf(state: OrderState, rows: readonly ParcelRow[]) {
 }
 
 /** Returns a copy of the order in which these units are shipped, so that its next parcel can be checked against it. */
-function withShipped(state: OrderState, lines: LineQuantities): OrderState {
+function withUnitsShipped(state: OrderState, lines: LineQuantities): OrderState {
   const last = { position: position(Number.MAX_SAFE_INTEGER), at: 0 };
   const event = {
     kind: "order-fulfilled",
@@ -74,17 +74,17 @@ async function shipParcel(
   rows: readonly ParcelRow[],
 ): Promise<OrderState | Refusal | string> {
   if (state.cancellation) return { reason: "already-cancelled", order: state.order.number };
-  const shipment = shipmentOf(state, rows);
+  const shipment = buildFulfillCommand(state, rows);
   if (typeof shipment === "string") return shipment;
   const lines = linesToShip(state, shipment);
   if ("reason" in lines) return lines;
   if (isFullyRefunded(state))
     return "The order is fully refunded. If you still ship its parcel, mark it as fulfilled manually.";
-  if (query.dryRun) return withShipped(state, lines);
-  const by = actorOf(context, http);
-  const reply = await submitIdentified(context, (id) => ({ ...shipment, id, ...(by && { by }) }));
+  if (query.dryRun) return withUnitsShipped(state, lines);
+  const by = actorForCommands(context, http);
+  const reply = await submitWithRequestId(context, (id) => ({ ...shipment, id, ...(by && { by }) }));
   if (reply === undefined || reply.kind === "too-old") throw new TableUnavailable();
-  return reply.kind === "refused" ? reply.refusal : withShipped(state, lines);
+  return reply.kind === "refused" ? reply.refusal : withUnitsShipped(state, lines);
 }
 
 async function shipOrder(
@@ -105,10 +105,10 @@ async function shipOrder(
       state = result;
       outcomes.push("shipped");
     } else if (result.reason === "already-fulfilled") outcomes.push("unchanged");
-    else outcomes.push({ ...where, problem: explainRefusal(call.context, result).message });
+    else outcomes.push({ ...where, problem: refusalToProblem(call.context, result).message });
   }
   const hasParcel = outcomes.some((each) => typeof each === "string");
-  return { order, outcomes, isPartial: hasParcel && state && fulfillmentOf(state) === "partial" };
+  return { order, outcomes, isPartial: hasParcel && state && fulfillmentStateOf(state) === "partial" };
 }
 
 /**
@@ -123,21 +123,23 @@ export async function importParcels(call: ImportCall): Promise<void> {
   const all = await readParcelFile(bytes);
   const reads = await TableReads.open(context);
   const locations = new Set(
-    (await reads.rows({ kind: "locations" }, locationRow, stockSince)).map(({ name }) => foldName(name)),
+    (await reads.readFeatureRows({ kind: "locations" }, locationRow, stockSince)).map(({ name }) =>
+      foldName(name),
+    ),
   );
   const wrong = all.flatMap((row) => {
     if ("problem" in row) return row;
     const { location, fileLine: line } = row;
     if (location === undefined || locations.has(foldName(location))) return [];
-    return { line, problem: explainRefusal(context, { reason: "location-not-found", location }).message };
+    return { line, problem: refusalToProblem(context, { reason: "location-not-found", location }).message };
   });
   if (wrong.length > 0)
-    return respondProblem(http, fileRefusalOf(wrong.slice(0, importLimits.listed), wrong.length));
+    return respondProblem(http, fileRefusedProblem(wrong.slice(0, importLimits.listed), wrong.length));
   const rows = all.filter((row): row is ParcelRow => "tracking" in row);
   const orders = [...Map.groupBy(rows, ({ order }) => order)];
   const results: Awaited<ReturnType<typeof shipOrder>>[] = [];
   while (orders.length > 0) {
-    const shipping = orders.splice(0, ordersAtOnce).map((each) => shipOrder(call, reads, ...each));
+    const shipping = orders.splice(0, concurrentOrdersMax).map((each) => shipOrder(call, reads, ...each));
     results.push(...(await Promise.all(shipping)));
   }
   const outcomes = results.flatMap((each) => each.outcomes);

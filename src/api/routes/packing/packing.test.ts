@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BazaarClient } from "../../../client/client.ts";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 import { addKey, bearer } from "../access/access.test-support.ts";
 
 test("the /to-ship routes, used by warehouse staff whose API key has only the `fulfill` scope", async (t) => {
@@ -14,7 +14,7 @@ test("the /to-ship routes, used by warehouse staff whose API key has only the `f
   const exported = async (): Promise<string> =>
     await (await fetch(world.url + table, { headers: packer })).text();
   const buy = (units: Record<string, number>, more = {}) =>
-    ok("POST /orders", { ...linesOf(units), ...more });
+    ok("POST /orders", { ...bodyWithLines(units), ...more });
   await add("LP", { quantity: 50, sku: "LP-1", requiresShipping: true });
   await add("Download", { quantity: 50 });
   await add("Set", {
@@ -173,7 +173,7 @@ test("the /to-ship routes, used by warehouse staff whose API key has only the `f
       for (const { number } of [refunded, gift])
         await ok(`POST /orders/${number}/exchange`, {
           return: [{ line: 0, quantity: 1 }],
-          ...linesOf({ LP: 1 }),
+          ...bodyWithLines({ LP: 1 }),
         });
       await ok(`POST /orders/${refunded.number}/refunds`, { refundMinor: 100 });
       assert.equal((await ok(`GET /to-ship/${refunded.number}`)).fullyRefunded, true);

@@ -6,11 +6,11 @@ import { text } from "../../http/schemas/fields.ts";
 import { object, optional, readValue } from "../../http/schemas/reader.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { restoreFormulas } from "../../spreadsheets/cells/formula-text.ts";
-import { isSpoiledCode } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { isCorruptedCode } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { readRecords, type TableRecord } from "../../spreadsheets/cells/table-records.ts";
 import { decodeText, detectEncoding } from "../../spreadsheets/cells/text-encoding.ts";
 import { isWorkbook, readWorkbook } from "../../spreadsheets/xlsx/workbook.ts";
-import { lineUnits } from "../orders/return-fields.ts";
+import { lineUnitsFields } from "../orders/return-fields.ts";
 
 export const parcelRowsMax = 10_000;
 /** The header is searched for in this many rows, which leaves room for a title and notes above the table. */
@@ -30,7 +30,7 @@ export interface ParcelRow {
  * The accepted headings for each column, in lower case and with letters only. If a file has several, the earliest
  * listed wins.
  */
-const headings = {
+const acceptedHeadings = {
   order: ["ordernumber", "orderno", "order", "orderid"],
   tracking: ["trackingnumber", "trackingno", "trackingcode", "trackingid", "tracking"],
   location: ["location"],
@@ -39,13 +39,13 @@ const headings = {
 };
 type Columns = ReadonlyMap<string, number>;
 
-const rowTexts = object("a row", { tracking: optional(text), location: optional(text) });
-const rowUnits = object("a row", lineUnits);
+const rowTextsSchema = object("a row", { tracking: optional(text), location: optional(text) });
+const rowUnitsSchema = object("a row", lineUnitsFields);
 
-function columnsOf({ cells }: TableRecord): Columns {
+function findColumns({ cells }: TableRecord): Columns {
   const found = cells.map((cell) => cell.toLowerCase().replace(/\P{L}/gu, ""));
   return new Map(
-    Object.entries(headings).flatMap(([column, names]) => {
+    Object.entries(acceptedHeadings).flatMap(([column, names]) => {
       const name = names.find((each) => found.includes(each));
       return name === undefined ? [] : [[column, found.indexOf(name)]];
     }),
@@ -53,7 +53,7 @@ function columnsOf({ cells }: TableRecord): Columns {
 }
 
 const isHeader = (record: TableRecord): boolean =>
-  ["order", "tracking"].every((column) => columnsOf(record).has(column));
+  ["order", "tracking"].every((column) => findColumns(record).has(column));
 
 /** Parses a row, or returns an error message. */
 function readRow({ line: fileLine, cells, isUnclosed }: TableRecord, columns: Columns): ParcelRow | string {
@@ -67,15 +67,15 @@ function readRow({ line: fileLine, cells, isUnclosed }: TableRecord, columns: Co
   } = Object.fromEntries(given.filter(([, cell]) => cell !== ""));
   if (!/^#?\d{1,15}$/.test(order))
     return `${describeValue(order)} is not an order number. Write it as 17 or #17.`;
-  if (isSpoiledCode(others.tracking ?? ""))
+  if (isCorruptedCode(others.tracking ?? ""))
     return `A spreadsheet has turned the tracking text into the number ${describeValue(others.tracking)}. Format the column as text, and paste it again.`;
-  const texts = readValue(rowTexts, others);
+  const texts = readValue(rowTextsSchema, others);
   if ("status" in texts) return texts.message;
   const row = { fileLine, order: orderNumber(Number(order.replace("#", ""))), ...texts.value };
   if ((line ?? quantity) === undefined || row.tracking === undefined) return row;
   if (![line, quantity].every((cell) => /^\d+$/.test(cell ?? "")))
     return "To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.";
-  const units = readValue(rowUnits, { line: Number(line), quantity: Number(quantity) });
+  const units = readValue(rowUnitsSchema, { line: Number(line), quantity: Number(quantity) });
   return "status" in units ? units.message : { ...row, units: units.value };
 }
 
@@ -84,7 +84,7 @@ async function readRows(
   header: TableRecord,
 ): Promise<readonly (ParcelRow | FileProblem)[]> {
   const rows: (ParcelRow | FileProblem)[] = [];
-  const columns = columnsOf(header);
+  const columns = findColumns(header);
   let count = 0;
   for (const record of records) {
     if (++count % 256 === 0) await setImmediate();

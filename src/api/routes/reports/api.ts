@@ -19,7 +19,7 @@ import { RevenueReports } from "./revenue-reports.ts";
 
 const salesFields = { revenueMinor: integer, orders: integer, units: integer };
 
-const tax = reply(
+const taxSchema = reply(
   { included: boolean, collectedMinor: integer, refundedMinor: integer, netMinor: integer },
   { label: string, other: describe("It sums the taxes beyond the 100 largest.", boolean) },
 );
@@ -28,20 +28,22 @@ const tax = reply(
  * The schema of an amount of money in the report. These amounts are absent before rules version 9, and `taxes` before
  * version 10.
  */
-const amount = (meaning: string) => optional(describe(meaning, integer));
+const optionalAmount = (meaning: string) => optional(describe(meaning, integer));
 const paymentFields = {
-  discountMinor: amount("Discounts, as a negative amount."),
-  shippingMinor: amount("Charges for shipping."),
-  feeMinor: amount("Fees."),
-  taxMinor: amount("Tax on top of the prices, before refunds."),
-  includedTaxMinor: amount("Tax that the prices contain, before refunds."),
-  paidMinor: amount("What was paid for the orders of this time. An exchange counts with its difference."),
-  refundedMinor: amount("What was refunded in this time, for orders of any time, less reversals."),
-  netMinor: amount("Paid less refunded."),
-  taxes: optional(describe("Each tax that was collected or refunded in this time.", array(tax))),
+  discountMinor: optionalAmount("Discounts, as a negative amount."),
+  shippingMinor: optionalAmount("Charges for shipping."),
+  feeMinor: optionalAmount("Fees."),
+  taxMinor: optionalAmount("Tax on top of the prices, before refunds."),
+  includedTaxMinor: optionalAmount("Tax that the prices contain, before refunds."),
+  paidMinor: optionalAmount(
+    "What was paid for the orders of this time. An exchange counts with its difference.",
+  ),
+  refundedMinor: optionalAmount("What was refunded in this time, for orders of any time, less reversals."),
+  netMinor: optionalAmount("Paid less refunded."),
+  taxes: optional(describe("Each tax that was collected or refunded in this time.", array(taxSchema))),
 };
 
-const report = reply({
+const salesReportSchema = reply({
   currency: string,
   since: timestamp,
   until: timestamp,
@@ -58,7 +60,7 @@ export const api = featureApi({
         "Revenue, orders and units of some days, by day or by hour, and the ten items with the most revenue. It counts the orders of type `buy` that were placed in these days, net of all that has been returned or cancelled of them since. Payments and refunds count at their own time.",
       allow: allowOperators("read"),
       query: reportQuery,
-      reply: data(namedSchema("SalesReport", report)),
+      reply: data(namedSchema("SalesReport", salesReportSchema)),
       handle: (call, { reports }: { readonly reports: RevenueReports }) => reports.read(call),
     }),
   ],

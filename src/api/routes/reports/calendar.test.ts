@@ -5,12 +5,12 @@ import { present } from "../../../lib/assert.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { dayMs } from "../../../lib/iso-time.ts";
 import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
-import { dayAt, findTimeZone, periodsOf } from "./calendar.ts";
+import { computePeriodBounds, dayAt, findTimeZone } from "./calendar.ts";
 
-const zoneOf = (name: string) => present(findTimeZone(name), name);
-const dayOf = (date: string): number => Date.parse(date) / dayMs;
+const timeZoneNamed = (name: string) => present(findTimeZone(name), name);
+const dayNumberOf = (date: string): number => Date.parse(date) / dayMs;
 
-const days = [
+const dayCases = [
   ["UTC", "2027-03-01", "2027-03-01T00:00", 24, 24],
   ["Europe/Berlin", "2026-03-29", "2026-03-28T23:00", 23, 23],
   ["Europe/Berlin", "2026-10-25", "2026-10-24T22:00", 25, 25],
@@ -29,9 +29,10 @@ const days = [
   ["Pacific/Apia", "2011-12-30", "2011-12-30T10:00", 0, 0],
 ] as const;
 
-for (const [name, date, begins, hours, periods] of days)
+for (const [name, date, begins, hours, periods] of dayCases)
   test(`${date} lasts ${hours} hours in ${name}`, () => {
-    const boundsBy = (by: "day" | "hour") => periodsOf(zoneOf(name), dayOf(date), dayOf(date), by);
+    const boundsBy = (by: "day" | "hour") =>
+      computePeriodBounds(timeZoneNamed(name), dayNumberOf(date), dayNumberOf(date), by);
     const first = Date.parse(`${begins}Z`) / quarterMs;
     assert.deepEqual(boundsBy("day"), [...new Set([first, first + 4 * hours])]);
     const byHour = boundsBy("hour");
@@ -40,16 +41,16 @@ for (const [name, date, begins, hours, periods] of days)
 
 test("in any time zone, each day of a report begins exactly when the local date changes", () => {
   const names = fc.constantFrom(...Intl.supportedValuesOf("timeZone"));
-  const firstDays = fc.integer({ min: dayOf("2012-01-01"), max: dayOf("2040-01-01") });
+  const firstDays = fc.integer({ min: dayNumberOf("2012-01-01"), max: dayNumberOf("2040-01-01") });
   fc.assert(
     fc.property(names, firstDays, (timeZone, from) => {
       const { format } = new Intl.DateTimeFormat("sv-SE", { timeZone });
-      const bounds = periodsOf(zoneOf(timeZone), from, from + 199, "day");
+      const bounds = computePeriodBounds(timeZoneNamed(timeZone), from, from + 199, "day");
       assert.equal(bounds.length, 201);
       for (const [i, bound] of bounds.entries())
         for (const before of [0, 1])
-          assert.equal(dayOf(format(bound * quarterMs - before)), from + i - before);
-      assert.equal(dayAt(zoneOf(timeZone), present(bounds[1], "a bound") * quarterMs - 1), from);
+          assert.equal(dayNumberOf(format(bound * quarterMs - before)), from + i - before);
+      assert.equal(dayAt(timeZoneNamed(timeZone), present(bounds[1], "a bound") * quarterMs - 1), from);
     }),
     { numRuns: byDepth(5, 20, 2_000) },
   );

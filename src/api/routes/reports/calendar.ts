@@ -18,11 +18,11 @@ export interface TimeZone {
 }
 
 /** Only zone names are allowed, because Intl would also accept an offset of any number of minutes. */
-export const zoneName = /^[A-Z][\w/+-]{1,63}$/;
+export const zoneNamePattern = /^[A-Z][\w/+-]{1,63}$/;
 
 /** Looks up a time zone by its IANA name. Returns undefined if there is no such zone. */
 export function findTimeZone(timeZone: string): TimeZone | undefined {
-  if (!zoneName.test(timeZone)) return undefined;
+  if (!zoneNamePattern.test(timeZone)) return undefined;
   try {
     const { format } = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
     return {
@@ -47,7 +47,7 @@ export function dayAt(zone: TimeZone, unixMs: number): number {
  * Returns a faster `offsetAt`, which must be called with ascending times from `first` on. It avoids most of the slow
  * Intl calls by assuming that no zone changes its offset twice in a day.
  */
-function offsetsFrom(zone: TimeZone, first: number): TimeZone["offsetAt"] {
+function cachedOffsetLookup(zone: TimeZone, first: number): TimeZone["offsetAt"] {
   let offset = zone.offsetAt(first);
   let knownThrough = first;
   return (quarter) => {
@@ -65,10 +65,15 @@ function offsetsFrom(zone: TimeZone, first: number): TimeZone["offsetAt"] {
  * Returns the boundaries of the hours or days from day `from` to day `to`, both included. An hour or a day that the
  * zone's clocks skip gets no period, and an hour that they repeat gets two.
  */
-export function periodsOf(zone: TimeZone, from: number, to: number, by: "hour" | "day"): PeriodBounds {
+export function computePeriodBounds(
+  zone: TimeZone,
+  from: number,
+  to: number,
+  by: "hour" | "day",
+): PeriodBounds {
   const bounds: number[] = [];
   const first = (from - 1) * quartersPerDay;
-  const offsetAt = offsetsFrom(zone, first);
+  const offsetAt = cachedOffsetLookup(zone, first);
   let [day, hour] = [from - 1, 0];
   for (let quarter = first; day <= to; quarter++) {
     const local = quarter + offsetAt(quarter);

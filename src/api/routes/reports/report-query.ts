@@ -7,12 +7,12 @@ import { malformed, type Problem } from "../../http/request/problem.ts";
 import { oneOfWords } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter } from "../../http/schemas/url.ts";
-import { dayAt, findTimeZone, periodsOf, zoneName } from "./calendar.ts";
+import { computePeriodBounds, dayAt, findTimeZone, zoneNamePattern } from "./calendar.ts";
 
 /** The longest report: three years if grouped by day, and three months if grouped by hour. */
-const daysMax = { day: 1_096, hour: 92 } as const;
+const reportDaysMax = { day: 1_096, hour: 92 } as const;
 
-const day = field({ type: "string", pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$" }, (value) => {
+const dayField = field({ type: "string", pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$" }, (value) => {
   const ms = parseIsoTime(`${value}T00:00Z`);
   const isInRange = `${value}` >= "1980" && `${value}` < "9999";
   return ms !== undefined && isInRange
@@ -20,26 +20,26 @@ const day = field({ type: "string", pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$" }, (
     : mustBe("a day in the years 1980 to 9998, such as 2027-03-01", value);
 });
 
-const timeZone = field(
-  { type: "string", pattern: zoneName.source },
+const timeZoneField = field(
+  { type: "string", pattern: zoneNamePattern.source },
   (value) =>
     findTimeZone(`${value}`) ?? mustBe("the IANA name of a time zone, such as Europe/Berlin or UTC", value),
 );
 
 export const reportQuery = {
-  from: parameter("The first day, such as 2027-03-01; by default today.", day),
-  to: parameter("The last day, which is included; by default today.", day),
+  from: parameter("The first day, such as 2027-03-01; by default today.", dayField),
+  to: parameter("The last day, which is included; by default today.", dayField),
   timeZone: parameter(
     "The IANA name of the zone in which days and hours begin, such as Europe/Berlin; by default UTC.",
-    timeZone,
+    timeZoneField,
   ),
   by: parameter(
-    `The length of a period; by default \`day\`. A report covers at most ${daysMax.day} days by day, and ${daysMax.hour} by hour.`,
+    `The length of a period; by default \`day\`. A report covers at most ${reportDaysMax.day} days by day, and ${reportDaysMax.hour} by hour.`,
     oneOfWords("hour", "day"),
   ),
 };
 
-const dateOf = (days: number): string => new Date(days * dayMs).toISOString().slice(0, 10);
+const formatDay = (days: number): string => new Date(days * dayMs).toISOString().slice(0, 10);
 
 /**
  * Returns the boundaries of the requested hours or days, or an error. `nowMs` (Unix milliseconds) determines today's
@@ -50,9 +50,11 @@ export function requestedPeriods(query: ValuesOf<typeof reportQuery>, nowMs: num
   const today = dayAt(zone, nowMs);
   const { from = today, to = today, by = "day" } = query;
   if (from > to)
-    return malformed(`from (${dateOf(from)}) is after to (${dateOf(to)}); each is today unless it is given`);
+    return malformed(
+      `from (${formatDay(from)}) is after to (${formatDay(to)}); each is today unless it is given`,
+    );
   const days = to - from + 1;
-  if (days <= daysMax[by]) return periodsOf(zone, from, to, by);
+  if (days <= reportDaysMax[by]) return computePeriodBounds(zone, from, to, by);
   const advice = `ask for fewer days${by === "hour" ? ", or by day" : ""}`;
-  return malformed(`a report by ${by} covers at most ${daysMax[by]} days, not ${days}; ${advice}`);
+  return malformed(`a report by ${by} covers at most ${reportDaysMax[by]} days, not ${days}; ${advice}`);
 }

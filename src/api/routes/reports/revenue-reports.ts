@@ -4,55 +4,70 @@
  */
 
 import { marketNow } from "../../../lib/market-clock.ts";
-import { addCash, type CashTotals, noCash } from "../../../market/revenue/cash-totals.ts";
-import { plus } from "../../../market/revenue/exact-sum.ts";
+import { addCash, type CashTotals, zeroCashTotals } from "../../../market/revenue/cash-totals.ts";
+import { addExact } from "../../../market/revenue/exact-sum.ts";
 import {
   type PeriodBounds,
   type RevenueReport,
   revenueReport,
 } from "../../../market/revenue/revenue-report.ts";
-import { addTotals, noRevenue, quarterMs, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
-import { noTax, plusTax, type ReportedTax, type TaxTotals } from "../../../market/revenue/tax-totals.ts";
+import {
+  addTotals,
+  quarterMs,
+  type RevenueTotals,
+  zeroRevenueTotals,
+} from "../../../market/revenue/revenue-sums.ts";
+import {
+  addTaxTotals,
+  type ReportedTax,
+  type TaxTotals,
+  zeroTaxTotals,
+} from "../../../market/revenue/tax-totals.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { failReadWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
-import { hasRules } from "../../http/request/has-rules.ts";
-import { reject, respondData, respondProblem, withPosition } from "../../http/request/http-context.ts";
+import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
+import {
+  addPositionHeader,
+  rejectRequest,
+  respondData,
+  respondProblem,
+} from "../../http/request/http-context.ts";
 import { problem, replicasTooOld, tooManyLists } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";
 
 /** Maximum number of reports that a front-end serves at once. Further requests get a 503. */
-const concurrentMax = 16;
+const concurrentReportsMax = 16;
 
-const reportUnavailable = problem(
+const reportUnavailableProblem = problem(
   "unavailable",
   "No replica could make the report in time. After an upgrade or a restore, replicas first sum the earlier orders, which may take some minutes. Try again shortly.",
 );
 
 export class RevenueReports {
-  #reading = 0;
+  #activeReportCount = 0;
 
   read({ context, http, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
-    if (this.#reading >= concurrentMax) return respondProblem(http, tooManyLists);
+    if (this.#activeReportCount >= concurrentReportsMax) return respondProblem(http, tooManyLists);
     const bounds = requestedPeriods(query, marketNow());
-    if ("status" in bounds) return reject(http, bounds);
-    if (!context.replicas.understand(protocolSince.reports)) return reject(http, replicasTooOld);
-    this.#reading++;
+    if ("status" in bounds) return rejectRequest(http, bounds);
+    if (!context.replicas.understand(protocolSince.reports)) return rejectRequest(http, replicasTooOld);
+    this.#activeReportCount++;
     const answer = (report?: RevenueReport): void => {
-      this.#reading--;
-      if (report === undefined) return failReadWith(http, reportUnavailable);
-      const headers = withPosition(uncachedHeaders(context, http, false), report.position);
-      return respondData(http, render(context.renderer.currency, bounds, report), headers);
+      this.#activeReportCount--;
+      if (report === undefined) return failReadWith(http, reportUnavailableProblem);
+      const headers = addPositionHeader(uncachedHeaders(context, http, false), report.position);
+      return respondData(http, renderReport(context.renderer.currency, bounds, report), headers);
     };
-    return whenCurrent(context, context.lease, (freshness) => {
+    return withLinearizableFreshness(context, context.lease, (freshness) => {
       if (freshness === undefined) return answer();
       const withinMs = orderTimes.readDeadlineMs;
-      const withCash = hasRules(context.replicas.rules, integritySince);
-      const withTaxes = hasRules(context.replicas.rules, correctionsSince);
+      const withCash = hasRulesVersion(context.replicas.rules, integritySince);
+      const withTaxes = hasRulesVersion(context.replicas.rules, correctionsSince);
       const asked = {
         kind: "sales-report",
         bounds,
@@ -84,9 +99,9 @@ function renderPayments(
     feeMinor,
     taxMinor,
     -exchangedMinor,
-  ].reduce(plus);
-  const refundedMinor = plus(cash.refundedMinor, -exchangedMinor);
-  return { ...cash, paidMinor, refundedMinor, netMinor: plus(paidMinor, -refundedMinor) };
+  ].reduce(addExact);
+  const refundedMinor = addExact(cash.refundedMinor, -exchangedMinor);
+  return { ...cash, paidMinor, refundedMinor, netMinor: addExact(paidMinor, -refundedMinor) };
 }
 
 function renderTax(
@@ -99,24 +114,24 @@ function renderTax(
     other,
     collectedMinor,
     refundedMinor,
-    netMinor: plus(collectedMinor, -refundedMinor),
+    netMinor: addExact(collectedMinor, -refundedMinor),
   };
 }
 
 /**
  * Renders the report as JSON. A sum beyond 2^53 is rounded to the nearest double, as most JSON parsers would do anyway.
  */
-function render(
+function renderReport(
   currency: string,
   bounds: PeriodBounds,
   { periods, bestSellers, cash, taxes }: RevenueReport,
 ): string {
   const times = bounds.map((quarter) => new Date(quarter * quarterMs).toISOString());
-  const total = noRevenue();
+  const total = zeroRevenueTotals();
   for (const period of periods) addTotals(total, period);
-  const totalCash = noCash();
+  const totalCash = zeroCashTotals();
   for (const period of cash ?? []) addCash(totalCash, period);
-  const totalTaxes = taxes?.map((tax) => renderTax(tax, tax.periods.reduce(plusTax, noTax)));
+  const totalTaxes = taxes?.map((tax) => renderTax(tax, tax.periods.reduce(addTaxTotals, zeroTaxTotals)));
   const periodTaxes = periods.map((): object[] => []);
   for (const tax of taxes ?? [])
     for (const totals of tax.periods) periodTaxes[totals.period]?.push(renderTax(tax, totals));

@@ -7,17 +7,17 @@ import { renderHold } from "../../../features/holds/replies.ts";
 import { renderOffers } from "../../../features/waiting-lists/pause.ts";
 import { entryView } from "../../../features/waiting-lists/queries.ts";
 import { renderEntry } from "../../../features/waiting-lists/replies.ts";
-import { listSettings, offerSecondsByDefault } from "../../../features/waiting-lists/settings.ts";
-import { listLimits, rankOf } from "../../../features/waiting-lists/tables.ts";
-import { settingsOf } from "../../../lib/command-line/setting.ts";
+import { offerSecondsByDefault, waitingListSettings } from "../../../features/waiting-lists/settings.ts";
+import { rankOf, waitingListLimits } from "../../../features/waiting-lists/tables.ts";
+import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { listBody, readCurrent } from "../../http/reads/read-services.ts";
-import { allowOperators, allowScopesOrOpenMarket, audienceOf } from "../../http/request/caller.ts";
-import { reject, respond } from "../../http/request/http-context.ts";
+import { renderListPage, serveLinearizableQuery } from "../../http/reads/read-services.ts";
+import { allowOperators, allowScopesOrOpenMarket, callerAudience } from "../../http/request/caller.ts";
+import { rejectRequest, respond } from "../../http/request/http-context.ts";
 import { isVisibleToCaller, otherCustomerProblem } from "../../http/request/own-customer.ts";
 import { malformed, problem } from "../../http/request/problem.ts";
 import { noBody, type Route, route, submit } from "../../http/route.ts";
@@ -35,21 +35,23 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
-import { explainRefusal } from "../../http/writes/change-result.ts";
+import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
-import { holdLimits, type Limits, longestHold } from "../holds/limits.ts";
-import { expiresIn, holdInPath, holdReply } from "../holds/schemas.ts";
+import { type HoldLimits, longestHoldSeconds, readHoldLimits } from "../holds/limits.ts";
+import { expiresInField, holdInPath, holdReply } from "../holds/schemas.ts";
 import { quote } from "../items/refusals.ts";
 import { secret } from "../orders/schemas.ts";
-import { counter, offersReply, operatorRoutes } from "./operator-routes.ts";
+import { offersReply, operatorRoutes, waitingListCounter } from "./operator-routes.ts";
 
 const entryFields = object("an entry", {
   name: optional(text),
   sku: optional(sku),
-  quantity: optional(describe("By default 1. An offer has all of them.", integerIn(1, listLimits.quantity))),
+  quantity: optional(
+    describe("By default 1. An offer has all of them.", integerIn(1, waitingListLimits.quantity)),
+  ),
   customer: optional(describe("Needed unless a buyer calls.", text)),
   reference: optional(describe("The offer gets this reference.", text)),
-  expiresIn: optional(describe("For how many seconds the offer lasts. Only for keys.", expiresIn)),
+  expiresIn: optional(describe("For how many seconds the offer lasts. Only for keys.", expiresInField)),
 });
 
 const newEntry = annotate(
@@ -66,12 +68,18 @@ const newEntry = annotate(
   },
 );
 
-const id = describe("Also the id of its offer, and a secret like that of every hold.", secret);
+const entryIdField = describe("Also the id of its offer, and a secret like that of every hold.", secret);
 
 const entryReply = namedSchema(
   "WaitingListEntry",
   reply(
-    { id, status: stringEnum("waiting", "left"), name: string, quantity: integer, createdAt: timestamp },
+    {
+      id: entryIdField,
+      status: stringEnum("waiting", "left"),
+      name: string,
+      quantity: integer,
+      createdAt: timestamp,
+    },
     {
       customer: string,
       reference: string,
@@ -80,50 +88,53 @@ const entryReply = namedSchema(
   ),
 );
 
-const offerReply = namedSchema("Offer", reply({ id, status: stringEnum("offered"), hold: holdReply }));
+const offerReply = namedSchema(
+  "Offer",
+  reply({ id: entryIdField, status: stringEnum("offered"), hold: holdReply }),
+);
 
-const allow = { ...allowScopesOrOpenMarket("checkout"), buyers: true } as const;
+const waitingListAccess = { ...allowScopesOrOpenMarket("checkout"), buyers: true } as const;
 
-const routes: readonly Route<Limits>[] = [
+const routes: readonly Route<HoldLimits>[] = [
   route("POST /waiting-list", {
     summary:
       "Wait for a sold-out item. When units come back, the first in line gets them as a hold, and the feed shows `hold-offered`.",
-    allow,
+    allow: waitingListAccess,
     since: salesSince,
     body: newEntry,
     reply: data(entryReply),
     errors: ["forbidden", "hold-too-long"],
-    changes: { commands: ["join-waiting-list"], counter },
-    handle(call, limits: Limits) {
+    changes: { commands: ["join-waiting-list"], counter: waitingListCounter },
+    handle(call, limits: HoldLimits) {
       const { context, http, body } = call;
       const { customer = http.caller.actor?.buyer, expiresIn: seconds, quantity = 1, ...wanted } = body;
       if (customer === undefined)
-        return reject(
+        return rejectRequest(
           http,
           malformed("the waiting customer is missing; give customer, or call with a buyer's token"),
         );
       const foreign = otherCustomerProblem(http, customer);
-      if (foreign !== undefined) return reject(http, foreign);
+      if (foreign !== undefined) return rejectRequest(http, foreign);
       if (seconds !== undefined && http.caller.lacks(allowOperators("checkout")) !== undefined)
-        return reject(
+        return rejectRequest(
           http,
           problem("forbidden", "Only the shop may set how long an offer lasts. Leave expiresIn out."),
         );
-      const ticksMax = longestHold(call, limits, seconds);
-      if (typeof ticksMax !== "number") return reject(http, ticksMax);
+      const ticksMax = longestHoldSeconds(call, limits, seconds);
+      if (typeof ticksMax !== "number") return rejectRequest(http, ticksMax);
       if (seconds !== undefined && seconds > ticksMax)
-        return reject(http, explainRefusal(context, { reason: "hold-too-long", ticks: ticksMax }));
+        return rejectRequest(http, refusalToProblem(context, { reason: "hold-too-long", ticks: ticksMax }));
       if (quantity > limits.unitsMax)
-        return reject(
+        return rejectRequest(
           http,
-          explainRefusal(context, {
+          refusalToProblem(context, {
             reason: "hold-too-large",
             requested: quantity,
             available: limits.unitsMax,
           }),
         );
-      const { offerSeconds = Math.min(offerSecondsByDefault, limits.ticksMax) } = settingsOf(
-        listSettings,
+      const { offerSeconds = Math.min(offerSecondsByDefault, limits.ticksMax) } = readSettingValues(
+        waitingListSettings,
         context.config,
       );
       return submit(call, {
@@ -149,7 +160,7 @@ const routes: readonly Route<Limits>[] = [
     reply: page(entryReply),
     handle({ context, http, query }) {
       const foreign = otherCustomerProblem(http, query.customer);
-      if (foreign !== undefined) return reject(http, foreign);
+      if (foreign !== undefined) return rejectRequest(http, foreign);
       const { limit: size = requestLimits.pageDefault, after = 0, ...filter } = query;
       const { buyer } = http.caller.actor ?? {};
       const entries = {
@@ -159,13 +170,13 @@ const routes: readonly Route<Limits>[] = [
         after,
         limit: size + 1,
       } as const;
-      return readCurrent(
+      return serveLinearizableQuery(
         context,
         http,
         entries,
         entryView,
         (views, more) =>
-          listBody(
+          renderListPage(
             views.flatMap(({ waiting }) => waiting ?? []),
             more,
             size,
@@ -186,7 +197,7 @@ const routes: readonly Route<Limits>[] = [
     reply: data(rawJsonSchema({ oneOf: [entryReply, offerReply] })),
     errors: ["entry-not-found"],
     handle: ({ context, http, parameter: hold }) =>
-      readCurrent(
+      serveLinearizableQuery(
         context,
         http,
         { kind: "waiting-list-entry", hold },
@@ -195,25 +206,25 @@ const routes: readonly Route<Limits>[] = [
           if (waiting !== undefined && isVisibleToCaller(http, waiting.entry))
             return renderEntry(waiting.entry, "waiting", waiting.place);
           if (offer === undefined || !isVisibleToCaller(http, offer))
-            return explainRefusal(context, { reason: "entry-not-found" });
-          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer.for(audienceOf(http.caller)))}}`;
+            return refusalToProblem(context, { reason: "entry-not-found" });
+          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer.for(callerAudience(http.caller)))}}`;
         },
       ),
   }),
   route("DELETE /waiting-list/:id", {
     summary: "Leave the waiting list. To decline an offer, release its hold.",
-    allow,
+    allow: waitingListAccess,
     since: salesSince,
     parameter: holdInPath,
     body: noBody,
     reply: data(entryReply),
-    changes: { commands: ["leave-waiting-list"], counter },
+    changes: { commands: ["leave-waiting-list"], counter: waitingListCounter },
     handle: (call) => submit(call, { kind: "leave-waiting-list", hold: call.parameter }),
   }),
 ];
 
 export const api = featureApi({
-  start: holdLimits,
+  start: readHoldLimits,
   routes,
   replies: {
     offers: { show: renderOffers },
@@ -242,7 +253,7 @@ export const api = featureApi({
     "waiting-list-full": {
       status: 409,
       meaning: "The waiting lists have reached their limit (docs/waiting-lists.md).",
-      message: `A waiting-list limit is reached: a customer can wait for at most ${listLimits.perCustomer} items, and the market keeps at most ${listLimits.entries.toLocaleString("en-US")} entries. Remove some entries first, with POST /waiting-list/remove.`,
+      message: `A waiting-list limit is reached: a customer can wait for at most ${waitingListLimits.perCustomer} items, and the market keeps at most ${waitingListLimits.entries.toLocaleString("en-US")} entries. Remove some entries first, with POST /waiting-list/remove.`,
     },
     "entry-not-found": {
       status: 404,

@@ -1,7 +1,7 @@
 /** The operator's routes for whole waiting lists: pause or resume all offers, and remove many entries at once. */
 import { pauseTable, renderOffers } from "../../../features/waiting-lists/pause.ts";
 import { integritySince } from "../../../market/versions.ts";
-import { readCurrent } from "../../http/reads/read-services.ts";
+import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
 import { route, submit } from "../../http/route.ts";
@@ -9,14 +9,14 @@ import { flag, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, invalid, object, optional } from "../../http/schemas/reader.ts";
 import { boolean, data, integer, namedSchema, reply } from "../../http/schemas/replies.ts";
 
-export const counter: ChangeCounter = {
+export const waitingListCounter: ChangeCounter = {
   name: "bazaar_waiting_list_changes_total",
   help: "Answered requests to join, leave or change a waiting list, by outcome.",
 };
 
 export const offersReply = namedSchema("OfferState", reply({ paused: boolean }));
 
-const removal = annotate(
+const entryRemovalBody = annotate(
   convert(object("a removal", { name: optional(text), customer: optional(text) }), (body) =>
     (body.name ?? body.customer) === undefined
       ? invalid("the request does not select any entries; give name or customer")
@@ -31,9 +31,9 @@ export const operatorRoutes = [
       "Remove the entries that match all given conditions, up to 1,000 at once. If some remain, send the request again, with a new key.",
     allow: allowOperators("checkout"),
     since: integritySince,
-    body: removal,
+    body: entryRemovalBody,
     reply: data(namedSchema("RemovedEntries", reply({ removed: integer, remaining: integer }))),
-    changes: { commands: ["remove-entries"], counter },
+    changes: { commands: ["remove-entries"], counter: waitingListCounter },
     handle: (call) => submit(call, { kind: "remove-entries", ...call.body }),
   }),
   route("GET /waiting-list/offers", {
@@ -43,7 +43,7 @@ export const operatorRoutes = [
     query: {},
     reply: data(offersReply),
     handle: ({ context, http }) =>
-      readCurrent(context, http, { kind: "offer-pause" }, pauseTable.row, (rows) =>
+      serveLinearizableQuery(context, http, { kind: "offer-pause" }, pauseTable.row, (rows) =>
         renderOffers({ isPaused: rows.length > 0 }),
       ),
   }),
@@ -54,7 +54,7 @@ export const operatorRoutes = [
     since: integritySince,
     body: annotate(object("a pause", { paused: flag }), { examples: [{ paused: false }] }),
     reply: data(offersReply),
-    changes: { commands: ["set-offers"], counter },
+    changes: { commands: ["set-offers"], counter: waitingListCounter },
     handle: (call) => submit(call, { kind: "set-offers", isPaused: call.body.paused }),
   }),
 ];

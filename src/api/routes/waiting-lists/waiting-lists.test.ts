@@ -2,9 +2,15 @@ import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { BazaarClient } from "../../../client/index.ts";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
-import { addKey, bearer, buyerOf, localTokenHeaders, setAccess } from "../access/access.test-support.ts";
+import {
+  addKey,
+  bearer,
+  buyerTokenHeaders,
+  localTokenHeaders,
+  setAccess,
+} from "../access/access.test-support.ts";
 
-async function soldOut(t: TestContext, fields: object = {}) {
+async function startShopWithSoldOutItem(t: TestContext, fields: object = {}) {
   const shop = await shopFor(t);
   await shop.add("Rare", { quantity: 0, ...fields });
   const join = async (customer: string, more: object = {}) =>
@@ -25,7 +31,7 @@ async function soldOut(t: TestContext, fields: object = {}) {
 
 describe("waiting lists for sold-out items", { concurrency: true }, () => {
   test("a unit freed by a cancellation is offered to the first waiting customer, and to the next if that offer is released or expires", async (t) => {
-    const { ok, refused, join, offered, world } = await soldOut(t, { quantity: 1 });
+    const { ok, refused, join, offered, world } = await startShopWithSoldOutItem(t, { quantity: 1 });
     await refused("item-available", "POST /waiting-list", { name: "Rare", customer: "ann" });
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
     const [ann, , cy] = [
@@ -52,7 +58,7 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
   });
 
   test("a restock makes at most 100 offers at once, and keeps enough units for the other waiting customers until the next tick", async (t) => {
-    const { ok, refused, join, restock, offered, world } = await soldOut(t);
+    const { ok, refused, join, restock, offered, world } = await startShopWithSoldOutItem(t);
     const names = Array.from({ length: 105 }, (_, i) => `c${i}`);
     for (const name of names) await join(name);
     await restock(107);
@@ -69,7 +75,9 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
   });
 
   test("a waiting customer who wants more units than are available is skipped, but keeps their place in the list", async (t) => {
-    const { ok, refused, join, restock, offered, quantities } = await soldOut(t, { maxPerCustomer: 3 });
+    const { ok, refused, join, restock, offered, quantities } = await startShopWithSoldOutItem(t, {
+      maxPerCustomer: 3,
+    });
     await refused("customer-limit", "POST /waiting-list", { name: "Rare", customer: "ann", quantity: 4 });
     await join("ann", { quantity: 3 });
     await join("bob");
@@ -85,7 +93,7 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
   });
 
   test("no offers are made before an item's availableFrom, and after it the waiting list has priority over other buyers", async (t) => {
-    const { ok, refused, join, restock, offered, world } = await soldOut(t);
+    const { ok, refused, join, restock, offered, world } = await startShopWithSoldOutItem(t);
     await join("ann");
     await ok("PATCH /stocks/Rare", { availableFrom: "2026-01-01T00:00:05Z" });
     await restock(1);
@@ -97,7 +105,7 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
   });
 
   test("bundles that use the same item's stock share one waiting list, which is served in order of joining", async (t) => {
-    const { add, refused, join, restock, offered } = await soldOut(t);
+    const { add, refused, join, restock, offered } = await startShopWithSoldOutItem(t);
     for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });
     await join("ann", { name: "Child" });
     await join("bob", { name: "Adult" });
@@ -108,11 +116,11 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
   });
 
   test("a buyer sees only their own waiting-list entries, and gets no offer beyond their limit on held units", async (t) => {
-    const { ok, refused, add, join, restock, offered, world } = await soldOut(t);
+    const { ok, refused, add, join, restock, offered, world } = await startShopWithSoldOutItem(t);
     await add("Tea", { quantity: 5 });
     const key = await addKey(world, "checkout");
     await setAccess(world, { kind: "shop", unitsPerBuyer: 2, requestsPerBuyer: 0 });
-    const [ann, bob] = [await buyerOf(key, "ann"), await buyerOf(key, "bob")];
+    const [ann, bob] = [await buyerTokenHeaders(key, "ann"), await buyerTokenHeaders(key, "bob")];
     await refused("forbidden", "POST /waiting-list", { name: "Rare", expiresIn: 9 }, ann);
     const { id } = await ok("POST /waiting-list", { name: "Rare" }, ann);
     for (const method of ["GET", "DELETE"])
@@ -124,7 +132,12 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
     await ok("POST /customers/forget", { customer: "cy" }, localTokenHeaders);
     await restock(1);
     assert.deepEqual(await offered(), ["dee"]);
-    await refused("hold-too-long", `PATCH /holds/${offer}`, { expiresIn: 600 }, await buyerOf(key, "dee"));
+    await refused(
+      "hold-too-long",
+      `PATCH /holds/${offer}`,
+      { expiresIn: 600 },
+      await buyerTokenHeaders(key, "dee"),
+    );
     assert.equal((await ok(`DELETE /waiting-list/${id}`, undefined, ann)).status, "left");
     world.market.tick();
     const changes = await ok("GET /changes?after=0", undefined, localTokenHeaders);
@@ -138,7 +151,9 @@ describe("waiting lists for sold-out items", { concurrency: true }, () => {
 
 describe("a customer's place in a waiting list", { concurrency: true }, () => {
   test("a customer keeps their place in the waiting list when the unit that was offered to them is written off", async (t) => {
-    const { ok, refused, join, restock, offered, waiting, world } = await soldOut(t, { quantity: 2 });
+    const { ok, refused, join, restock, offered, waiting, world } = await startShopWithSoldOutItem(t, {
+      quantity: 2,
+    });
     const one = { name: "Rare", quantity: 1 };
     const [hold, order] = [await ok("POST /holds", one), await ok("POST /orders", one)];
     const ann = await join("ann");
@@ -171,7 +186,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
   });
 
   test("while offers are paused, customers whose offers are released keep their places, and nobody else can buy those units", async (t) => {
-    const { ok, send, refused, join, restock, offered, waiting, world } = await soldOut(t);
+    const { ok, send, refused, join, restock, offered, waiting, world } = await startShopWithSoldOutItem(t);
     const client = new BazaarClient({ url: world.url });
     t.after(() => client.close());
     for (const name of ["ann", "bob", "cy"]) await join(name);
@@ -197,7 +212,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
   });
 
   test("a waiting-list place counts everybody ahead who waits for the same sold-out stock, except those waiting for retired items", async (t) => {
-    const { ok, add, join, waiting } = await soldOut(t);
+    const { ok, add, join, waiting } = await startShopWithSoldOutItem(t);
     await add("Hall", { quantity: 9 });
     for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });
     for (const name of ["A1", "A2"]) await add(name, { quantity: 0, uses: [{ name: "Hall" }] });
@@ -208,7 +223,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
   });
 
   test("a customer who buys the item in a sale is taken off its waiting list, so a cancelled unit goes to the next customer", async (t) => {
-    const { ok, join, restock, offered, waiting, world } = await soldOut(t);
+    const { ok, join, restock, offered, waiting, world } = await startShopWithSoldOutItem(t);
     await join("ann", { quantity: 3 });
     await join("bob");
     await ok("POST /sales", { name: "drop", items: ["Rare"], opensAt: "2030-01-01T00:00:00Z" });
@@ -230,7 +245,7 @@ describe("a customer's place in a waiting list", { concurrency: true }, () => {
 });
 
 test("cancelling with `restock: false` writes off a bundle's components, and is refused for sell orders", async (t) => {
-  const { ok, refused, add, quantities, world } = await soldOut(t, { quantity: 9 });
+  const { ok, refused, add, quantities, world } = await startShopWithSoldOutItem(t, { quantity: 9 });
   await add("Pair", { uses: [{ name: "Rare", units: 2 }] });
   const { number } = await ok("POST /orders", { name: "Pair", quantity: 3 });
   await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
@@ -239,7 +254,7 @@ test("cancelling with `restock: false` writes off a bundle's components, and is 
   const sold = await ok("POST /orders", { name: "Rare", quantity: 1, type: "sell" });
   await refused("nothing-to-write-off", `POST /orders/${sold.number}/cancel`, { restock: false });
   await refused("malformed", "POST /holds/release", { name: "Rare", restock: false });
-  const ann = await buyerOf(await addKey(world, "checkout"), "ann");
+  const ann = await buyerTokenHeaders(await addKey(world, "checkout"), "ann");
   await setAccess(world, { kind: "shop", requestsPerBuyer: 0 });
   const { id } = await ok("POST /holds", { name: "Rare", quantity: 1 }, ann);
   await refused("forbidden", `DELETE /holds/${id}`, { restock: false }, ann);

@@ -1,25 +1,30 @@
 /** The HTTP routes for sales and their waiting rooms. */
 
 import { arrivalMax } from "../../../features/orders/admission.ts";
-import { barredUntil } from "../../../features/waiting-room/barriers.ts";
+import { firstAdmissibleTick } from "../../../features/waiting-room/barriers.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 import { renderSale } from "../../../features/waiting-room/replies.ts";
-import { type SaleFacts, saleLimits, thresholdOf } from "../../../features/waiting-room/tables.ts";
+import { admissionThresholdOf, type PublicSale, saleLimits } from "../../../features/waiting-room/tables.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince, salesSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { linearizable } from "../../http/reads/consistency.ts";
-import { failRead, listBody, uncachedHeaders } from "../../http/reads/read-services.ts";
-import { allowOperators, allowScopesOrOpenMarket, audienceOf, visitors } from "../../http/request/caller.ts";
+import { failRead, renderListPage, uncachedHeaders } from "../../http/reads/read-services.ts";
 import {
+  allowOperators,
+  allowScopesOrOpenMarket,
+  allowVisitors,
+  callerAudience,
+} from "../../http/request/caller.ts";
+import {
+  addPositionHeader,
   type HttpContext,
-  reject,
+  rejectRequest,
   respond,
   respondData,
   respondProblem,
-  runStep,
-  withPosition,
+  runRequestStep,
 } from "../../http/request/http-context.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
 import { otherCustomerProblem } from "../../http/request/own-customer.ts";
@@ -28,10 +33,10 @@ import { type Call, noBody, type Route, route, submit } from "../../http/route.t
 import { data, integer, page, string, stringEnum } from "../../http/schemas/replies.ts";
 import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
-import { explainRefusal } from "../../http/writes/change-result.ts";
+import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
 import { quote } from "../items/refusals.ts";
-import { Rooms } from "./rooms.ts";
+import { WaitingRooms } from "./rooms.ts";
 import type { FoundSales } from "./sale-reads.ts";
 import {
   admissionReply,
@@ -44,20 +49,20 @@ import {
   saleReply,
 } from "./schemas.ts";
 import {
+  deriveSaleSeed,
+  drawLot,
   forgedTicketProblem,
   hashOfSeed,
-  invalidTicket,
+  invalidTicketError,
   issueTicket,
-  lotOf,
   readTicket,
-  seedOf,
 } from "./ticket.ts";
 
 /**
  * The lottery's seed is published this long after a sale opens. By then no front-end still issues tickets for the
  * lottery.
  */
-const seedAfterMs = 2_000;
+const seedPublishDelayMs = 2_000;
 /**
  * A front-end that has not heard from a leader for this long may be partitioned, so it tells queued buyers to try
  * another.
@@ -66,52 +71,55 @@ const leaderSilenceMsMax = 10_000;
 /** If a buyer is told to wait at least this long before polling again, their connection may be closed meanwhile. */
 const longPauseSeconds = 5;
 
-const leaderUnreachable = problem(
+const leaderUnreachableProblem = problem(
   "unavailable",
   "This front-end cannot reach a leader, so it does not know who is admitted. No place is lost: ask again shortly with the same ticket, here or at another front-end.",
 );
-const otherCustomersTicket = problem(
-  invalidTicket,
+const otherCustomersTicketProblem = problem(
+  invalidTicketError,
   "This is another customer's ticket. Join the queue without it.",
 );
 
 function renderSaleReply(
   { idempotencyKeys }: ViewContext,
-  sale: SaleFacts,
+  sale: PublicSale,
   time: number,
   more: Readonly<Record<string, unknown>> = {},
 ): string {
-  const isDrawn = sale.state === "ended" || time >= sale.opensAt + seedAfterMs;
-  return renderSale(sale, time, { ...(isDrawn && { seed: seedOf(idempotencyKeys, sale.nonce) }), ...more });
+  const isDrawn = sale.state === "ended" || time >= sale.opensAt + seedPublishDelayMs;
+  return renderSale(sale, time, {
+    ...(isDrawn && { seed: deriveSaleSeed(idempotencyKeys, sale.nonce) }),
+    ...more,
+  });
 }
 
-const withoutFigures = { admitted: undefined, buyers: undefined, issued: undefined };
+const hiddenSaleFigures = { admitted: undefined, buyers: undefined, issued: undefined };
 
 function renderSaleView(
   { context, http }: Call,
   { sale, visible, time, ticks, available, held, waiting }: SaleView,
 ): string {
-  const audience = audienceOf(http.caller);
-  const barredTicks = barredUntil(sale, thresholdOf(sale)) - ticks;
+  const audience = callerAudience(http.caller);
+  const barredTicks = firstAdmissibleTick(sale, admissionThresholdOf(sale)) - ticks;
   const admitsIn = barredTicks > 0 && time >= sale.opensAt ? barredTicks : undefined;
   const more = {
     available,
     held,
     waiting,
     admitsIn,
-    ...(audience === "public-without-figures" && withoutFigures),
+    ...(audience === "public-without-figures" && hiddenSaleFigures),
   };
   return renderSaleReply(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more);
 }
 
 /** Returns the callback for a read of sales. It answers the request with the JSON or the error that `body` returns. */
-function answerWith(
+function salesReadResponder(
   { context, http }: Call,
   body: (found: FoundSales) => string | Problem,
 ): (found: FoundSales | undefined) => void {
   return (found) => {
     if (found === undefined) return failRead(http, linearizable);
-    const headers = withPosition(uncachedHeaders(context, http, false), found.position);
+    const headers = addPositionHeader(uncachedHeaders(context, http, false), found.position);
     const shown = body(found);
     return typeof shown === "string"
       ? respond(http, 200, shown, headers)
@@ -119,32 +127,39 @@ function answerWith(
   };
 }
 
-type Visit = Call<string, unknown, { readonly ticket?: string; readonly customer?: string }, HttpContext>;
+type QueuePollCall = Call<
+  string,
+  unknown,
+  { readonly ticket?: string; readonly customer?: string },
+  HttpContext
+>;
 
-function visitQueue({ context, http, parameter: name, body }: Visit, rooms: Rooms): void {
+function pollQueue({ context, http, parameter: name, body }: QueuePollCall, rooms: WaitingRooms): void {
   const foreign = otherCustomerProblem(http, body.customer);
-  if (foreign !== undefined) return reject(http, foreign);
+  if (foreign !== undefined) return rejectRequest(http, foreign);
   const ticket = body.ticket === undefined ? undefined : readTicket(context.idempotencyKeys, body.ticket);
-  if (body.ticket !== undefined && ticket === undefined) return reject(http, forgedTicketProblem);
+  if (body.ticket !== undefined && ticket === undefined) return rejectRequest(http, forgedTicketProblem);
   const given = http.caller.actor?.buyer ?? body.customer ?? ticket?.customer;
   if (given === undefined)
-    return reject(
+    return rejectRequest(
       http,
       malformed("the customer who joins the queue is missing; give customer, or call with a buyer's token"),
     );
   const customer = customerKey(given);
-  if (ticket !== undefined && ticket.customer !== customer) return reject(http, otherCustomersTicket);
+  if (ticket !== undefined && ticket.customer !== customer)
+    return rejectRequest(http, otherCustomersTicketProblem);
   return rooms.find(name, (room) =>
-    runStep(http, () => {
+    runRequestStep(http, () => {
       if (room === "unknown")
-        return respondProblem(http, explainRefusal(context, { reason: "sale-not-found", sale: name }));
-      if (room === "unavailable") return respondProblem(http, leaderUnreachable);
+        return respondProblem(http, refusalToProblem(context, { reason: "sale-not-found", sale: name }));
+      if (room === "unavailable") return respondProblem(http, leaderUnreachableProblem);
       const nowMs = context.now();
       // Record the poll before checking for a leader: the buyer is still in the queue even if this request gets an
       // error.
       const place = room.visit(customer, ticket, nowMs);
-      if (nowMs > room.heardMs + leaderSilenceMsMax) return respondProblem(http, leaderUnreachable);
-      rooms.answers[place.status]++;
+      if (nowMs > room.leaderHeardAtMs + leaderSilenceMsMax)
+        return respondProblem(http, leaderUnreachableProblem);
+      rooms.answerCounts[place.status]++;
       if (place.expiresIn !== undefined) http.peer?.protectFromEviction?.();
       else if (place.retryIn >= longPauseSeconds) http.peer?.release?.();
       return respondData(http, JSON.stringify(place));
@@ -164,22 +179,22 @@ function admitCustomer(
   if (found === undefined) return failRead(http, linearizable);
   const nonce = found.views[0]?.sale.nonce;
   if (nonce === undefined)
-    return respondProblem(http, explainRefusal(context, { reason: "sale-not-found", sale: name }));
+    return respondProblem(http, refusalToProblem(context, { reason: "sale-not-found", sale: name }));
   const [keys, customer] = [context.idempotencyKeys, customerKey(body.customer)];
   const ticket = issueTicket(keys, { sale: nonce, arrival: arrivalMax, customer });
   return submit(
     call,
-    { kind: "issue-admission", name, nonce, lot: lotOf(seedOf(keys, nonce), customer) },
+    { kind: "issue-admission", name, nonce, lot: drawLot(deriveSaleSeed(keys, nonce), customer) },
     { replyFields: { ticket } },
   );
 }
 
-const counter: ChangeCounter = {
+const saleChangeCounter: ChangeCounter = {
   name: "bazaar_sale_changes_total",
   help: "Answered requests to create, change, pause, resume or end a sale, by outcome.",
 };
 
-const changeRoute = (action: string, state: SaleFacts["state"], summary: string): Route<Rooms> =>
+const saleStateRoute = (action: string, state: PublicSale["state"], summary: string): Route<WaitingRooms> =>
   route(`POST /sales/:name/${action}`, {
     summary,
     allow: allowOperators("stock"),
@@ -187,11 +202,11 @@ const changeRoute = (action: string, state: SaleFacts["state"], summary: string)
     parameter: saleInPath,
     body: noBody,
     reply: data(saleReply),
-    changes: { commands: ["change-sale"], counter },
+    changes: { commands: ["change-sale"], counter: saleChangeCounter },
     handle: (call) => submit(call, { kind: "change-sale", name: call.parameter, state }),
   });
 
-const routes: readonly Route<Rooms>[] = [
+const routes: readonly Route<WaitingRooms>[] = [
   route("POST /sales", {
     summary:
       "Put a waiting room before items. From now until the sale ends, whatever takes their units needs an admitted `ticket`, or the scope admin.",
@@ -199,10 +214,10 @@ const routes: readonly Route<Rooms>[] = [
     since: salesSince,
     body: newSale,
     reply: data(saleReply),
-    changes: { commands: ["create-sale"], counter },
+    changes: { commands: ["create-sale"], counter: saleChangeCounter },
     handle(call) {
       const nonce = randomId();
-      const seedHash = hashOfSeed(seedOf(call.context.idempotencyKeys, nonce));
+      const seedHash = hashOfSeed(deriveSaleSeed(call.context.idempotencyKeys, nonce));
       submit(call, { kind: "create-sale", ...call.body, nonce, seedHash });
     },
   }),
@@ -212,12 +227,12 @@ const routes: readonly Route<Rooms>[] = [
     since: salesSince,
     query: { limit, after: parameter("The `next` of the previous page.", queryInteger(0)) },
     reply: page(saleReply),
-    handle(call, { reads }: Rooms) {
+    handle(call, { saleReads: reads }: WaitingRooms) {
       const { limit: size = requestLimits.pageDefault, after = 0 } = call.query;
       reads.ask(
         { kind: "sales", after, limit: size + 1 },
-        answerWith(call, ({ views, more }) =>
-          listBody(
+        salesReadResponder(call, ({ views, more }) =>
+          renderListPage(
             views,
             more,
             size,
@@ -230,18 +245,18 @@ const routes: readonly Route<Rooms>[] = [
   }),
   route("GET /sales/:name", {
     summary: "A sale with its stock and the length of its queue. Of several with this name, the newest.",
-    allow: visitors,
+    allow: allowVisitors,
     since: salesSince,
     parameter: saleInPath,
     query: {},
     reply: data(saleReply),
     errors: ["sale-not-found"],
-    handle: (call, { reads }: Rooms) =>
-      reads.one(
+    handle: (call, { saleReads: reads }: WaitingRooms) =>
+      reads.readOne(
         call.parameter,
-        answerWith(call, ({ views: [view] }) =>
+        salesReadResponder(call, ({ views: [view] }) =>
           view === undefined
-            ? explainRefusal(call.context, { reason: "sale-not-found", sale: call.parameter })
+            ? refusalToProblem(call.context, { reason: "sale-not-found", sale: call.parameter })
             : `{"data":${renderSaleView(call, view)}}`,
         ),
       ),
@@ -255,8 +270,8 @@ const routes: readonly Route<Rooms>[] = [
     parameter: saleInPath,
     body: queueVisitBody,
     reply: data(placeReply),
-    errors: ["sale-not-found", invalidTicket, "unavailable"],
-    handle: visitQueue,
+    errors: ["sale-not-found", invalidTicketError, "unavailable"],
+    handle: pollQueue,
   }),
   route("PATCH /sales/:name", {
     summary:
@@ -266,7 +281,7 @@ const routes: readonly Route<Rooms>[] = [
     parameter: saleInPath,
     body: saleChange,
     reply: data(saleReply),
-    changes: { commands: ["reschedule-sale", "pace-sale"], counter },
+    changes: { commands: ["reschedule-sale", "pace-sale"], counter: saleChangeCounter },
     handle: (call) => submit(call, { name: call.parameter, ...call.body }),
   }),
   route("POST /sales/:name/admissions", {
@@ -284,16 +299,16 @@ const routes: readonly Route<Rooms>[] = [
         help: "Answered requests to issue an admission, by outcome.",
       },
     },
-    handle: (call, { reads }: Rooms) =>
-      reads.one(call.parameter, (found) => runStep(call.http, () => admitCustomer(call, found))),
+    handle: (call, { saleReads: reads }: WaitingRooms) =>
+      reads.readOne(call.parameter, (found) => runRequestStep(call.http, () => admitCustomer(call, found))),
   }),
-  changeRoute(
+  saleStateRoute(
     "pause",
     "paused",
     "Admit nobody more. Those who are admitted can go on, and nobody loses their place.",
   ),
-  changeRoute("resume", "running", "Go on admitting after a pause."),
-  changeRoute(
+  saleStateRoute("resume", "running", "Go on admitting after a pause."),
+  saleStateRoute(
     "end",
     "ended",
     "End a sale for good. What is left of its items can then be bought without a ticket.",
@@ -323,10 +338,10 @@ const protectionMessages = {
     `Renaming ${product} would change too many variants and per-customer purchase counts at once. Rename fewer products at a time, or keep this name.`,
 } as const;
 
-const saleFacts = { sale: string };
+const saleErrorFields = { sale: string };
 
 export const api = featureApi({
-  start: (context) => new Rooms(context),
+  start: (context) => new WaitingRooms(context),
   routes,
   replies: {
     admission: { show: ({ expiresIn }) => JSON.stringify({ expiresIn }) },
@@ -336,20 +351,20 @@ export const api = featureApi({
     "not-admitted": {
       status: 403,
       meaning: "The items are in a sale, and `why` says what the request lacks (docs/waiting-room.md).",
-      facts: { ...saleFacts, why: stringEnum(...Object.keys(admissionAdvice)) },
+      facts: { ...saleErrorFields, why: stringEnum(...Object.keys(admissionAdvice)) },
       message: ({ sale, why }) => `The sale ${quote(sale)} has a waiting room. ${admissionAdvice[why]}`,
     },
     "admission-limit": {
       status: 409,
       meaning: "The request has more units than the sale's `unitsPerBuyer`. The admission stays valid.",
-      facts: { ...saleFacts, requested: integer, available: integer },
+      facts: { ...saleErrorFields, requested: integer, available: integer },
       message: ({ sale, requested, available }) =>
         `A buyer can take at most ${available} of the units of the sale ${quote(sale)}, not ${requested}. Ask for fewer with the same ticket.`,
     },
     "no-units-per-buyer": {
       status: 409,
       meaning: "The pacing `scarcest` needs a sale with `unitsPerBuyer`.",
-      facts: saleFacts,
+      facts: saleErrorFields,
       message: ({ sale }) =>
         `The sale ${quote(sale)} cannot use the pacing "scarcest", because it does not limit the units per buyer. Create the sale with unitsPerBuyer.`,
     },
@@ -362,13 +377,13 @@ export const api = featureApi({
     "sale-exists": {
       status: 409,
       meaning: "A running sale has this name.",
-      facts: saleFacts,
+      facts: saleErrorFields,
       message: ({ sale }) => `There is a sale ${quote(sale)} already. End it, or choose another name.`,
     },
     "sale-overlaps": {
       status: 409,
       meaning: "A running sale has one of the items.",
-      facts: { ...saleFacts, name: string },
+      facts: { ...saleErrorFields, name: string },
       message: ({ sale, name }) =>
         `${quote(name)} would need tickets for both this sale and the sale ${quote(sale)}. End that sale first, or put everything into one sale.`,
     },
@@ -380,21 +395,21 @@ export const api = featureApi({
     "sale-not-found": {
       status: 404,
       meaning: "There is no such sale.",
-      facts: saleFacts,
+      facts: saleErrorFields,
       message: ({ sale }) =>
         `There is no sale ${quote(sale)}. GET /sales and \`bazaar sale list\` show them.`,
     },
     "sale-opened": {
       status: 409,
       meaning: "The opening of a sale that has opened cannot be moved.",
-      facts: saleFacts,
+      facts: saleErrorFields,
       message: ({ sale }) =>
         `The sale ${quote(sale)} has opened already. Pause it to stop admissions; nobody loses their place.`,
     },
     "sale-paused": {
       status: 409,
       meaning: "A paused sale issues no admissions.",
-      facts: saleFacts,
+      facts: saleErrorFields,
       message: ({ sale }) => `The sale ${quote(sale)} is paused, and admits nobody. Resume it first.`,
     },
     "too-many-admissions": {
@@ -405,14 +420,14 @@ export const api = featureApi({
     "no-presale": {
       status: 409,
       meaning: "The sale was created without `presale`.",
-      facts: saleFacts,
+      facts: saleErrorFields,
       message: ({ sale }) =>
         `The sale ${quote(sale)} admits buyers only from its queue. To issue admissions, create a sale with "presale": true.`,
     },
     "sale-ended": {
       status: 409,
       meaning: "A sale that has ended cannot be changed, and admits nobody.",
-      facts: saleFacts,
+      facts: saleErrorFields,
       message: ({ sale }) =>
         `The sale ${quote(sale)} has ended. Create a new one; it may have the same name.`,
     },

@@ -2,7 +2,11 @@
  * Computes how many seconds a waiting buyer should pause before polling again. A long pause is allowed only if the sale
  * has an admission barrier ahead of the buyer: a promise that their rank will not be admitted before a certain time.
  */
-import { barredUntil, lowestBlockedRank, shortPauseMax } from "../../../features/waiting-room/barriers.ts";
+import {
+  firstAdmissibleTick,
+  lowestBlockedRank,
+  maxPollSecondsWithoutBarrier,
+} from "../../../features/waiting-room/barriers.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 
 /**
@@ -11,32 +15,36 @@ import type { SaleView } from "../../../features/waiting-room/queries.ts";
  */
 const placesPerSecond = { usual: 200, crowded: 50, perUnit: 0.1 } as const;
 /** At a sale's opening, the next polls of the buyers who came early are spread out to this many per second. */
-const returnsPerSecond = 5_000;
+const openingPollsPerSecond = 5_000;
 /**
  * A long pause lasts a random share, in this range, of the time until the buyer can first be admitted. Assumption:
  * clock rates differ by at most 10 %.
  */
-const barrierTimeShare = { min: 0.65, max: 0.9 } as const;
+const longPauseShare = { min: 0.65, max: 0.9 } as const;
 /**
  * Long pauses end this much earlier: the last known tick may be almost over, and the buyer's return must still reach
  * the leader.
  */
-const marginSeconds = 2;
+const longPauseMarginSeconds = 2;
 
 /**
  * Returns the pause in seconds: `short`, or longer if an admission barrier allows it. `ageMs` is how long ago the
  * sale's state was requested from the leader, and `jitter` is a random number from 0 to 1.
  */
-function pauseOf(
+function computePauseSeconds(
   { sale, ticks }: SaleView,
   ageMs: number,
   jitter: number,
   rank: number,
   short: number,
 ): number {
-  const share = barrierTimeShare.min + jitter * (barrierTimeShare.max - barrierTimeShare.min);
-  const long = share * (barredUntil(sale, rank) - ticks) - ageMs / 1_000 - marginSeconds;
-  return Math.max(1, Math.min(shortPauseMax(sale), Math.round(10 * short) / 10), Math.floor(10 * long) / 10);
+  const share = longPauseShare.min + jitter * (longPauseShare.max - longPauseShare.min);
+  const long = share * (firstAdmissibleTick(sale, rank) - ticks) - ageMs / 1_000 - longPauseMarginSeconds;
+  return Math.max(
+    1,
+    Math.min(maxPollSecondsWithoutBarrier(sale), Math.round(10 * short) / 10),
+    Math.floor(10 * long) / 10,
+  );
 }
 
 /**
@@ -44,7 +52,13 @@ function pauseOf(
  * line.
  */
 export function pauseBeforeOpening(view: SaleView, ageMs: number, jitter: number, opensIn: number): number {
-  return pauseOf(view, ageMs, jitter, 0, opensIn + (jitter * view.waiting) / returnsPerSecond + 0.1);
+  return computePauseSeconds(
+    view,
+    ageMs,
+    jitter,
+    0,
+    opensIn + (jitter * view.waiting) / openingPollsPerSecond + 0.1,
+  );
 }
 
 export function pauseInQueue(
@@ -57,5 +71,5 @@ export function pauseInQueue(
   const { usual, crowded, perUnit } = placesPerSecond;
   const isCrowded = Number.isFinite(lowestBlockedRank(view.sale, view.ticks));
   const speed = isCrowded ? Math.min(usual, Math.max(crowded, perUnit * view.available)) : usual;
-  return pauseOf(view, ageMs, jitter, rank, place / speed);
+  return computePauseSeconds(view, ageMs, jitter, rank, place / speed);
 }

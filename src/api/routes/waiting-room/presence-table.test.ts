@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { rankAt, waitingAhead } from "../../../features/waiting-room/census.ts";
+import { countWaitingAhead, rankWithBuyersAhead } from "../../../features/waiting-room/census.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { type Presence, PresenceTable } from "./presence-table.ts";
 
@@ -27,8 +27,8 @@ test("the table of present buyers behaves like a plain Map, and counts them corr
     assert.equal(census.isCut, waiting.length > 4_000);
     const half = waiting.length >> 1;
     const estimates = [
-      waitingAhead(census, threshold, waiting[half] ?? 0),
-      waiting.indexOf(rankAt(census, threshold, half) ?? -1),
+      countWaitingAhead(census, threshold, waiting[half] ?? 0),
+      waiting.indexOf(rankWithBuyersAhead(census, threshold, half) ?? -1),
     ];
     for (const estimate of estimates)
       assert.ok(Math.abs(estimate - half) <= 0.15 * half, `${estimate} for ${half}`);

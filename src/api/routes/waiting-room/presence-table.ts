@@ -3,11 +3,16 @@
  * with chaining. Its rows, of 40 bytes each, are stored densely in typed arrays, so the garbage collector never visits
  * them. A census (a count of the present buyers by rank) scans only the column of ranks.
  */
-import { type Census, everybody, selectionAfter, takeCensus } from "../../../features/waiting-room/census.ts";
+import {
+  allRanks,
+  type Census,
+  nextRankSelection,
+  takeCensus,
+} from "../../../features/waiting-room/census.ts";
 
 /** Maximum number of rows. Further buyers are not stored. */
 const rowsMax = 2 ** 20;
-const firstCapacity = 64;
+const initialCapacity = 64;
 /**
  * The table grows by this large factor, so that its last growth copies only 8,192 rows. The unused space costs no
  * memory, because the operating system allocates pages only when they are first written.
@@ -25,7 +30,7 @@ export interface Presence {
 }
 
 /** Allocates the table's arrays. Rows are numbered from 1, so that 0 can mark the end of a bucket's chain. */
-const newColumns = (capacity: number) => ({
+const allocateColumns = (capacity: number) => ({
   /** The first row of each bucket. */
   heads: new Uint32Array(capacity),
   next: new Uint32Array(capacity + 1),
@@ -34,7 +39,7 @@ const newColumns = (capacity: number) => ({
   duesMs: new Float64Array(capacity + 1),
   untilsMs: new Float64Array(capacity + 1),
 });
-type Columns = ReturnType<typeof newColumns>;
+type Columns = ReturnType<typeof allocateColumns>;
 
 const presenceAt = ({ ranks, duesMs, untilsMs }: Columns, row: number): Presence => ({
   rank: ranks[row] as number,
@@ -44,37 +49,37 @@ const presenceAt = ({ ranks, duesMs, untilsMs }: Columns, row: number): Presence
 
 export class PresenceTable {
   size = 0;
-  readonly #multiplier: number;
-  #columns = newColumns(firstCapacity);
-  #selection = everybody;
+  readonly #hashMultiplier: number;
+  #columns = allocateColumns(initialCapacity);
+  #selection = allRanks;
   /** The row at which the next sweep for departed buyers starts. Sweeps go from the last row towards the first. */
-  #sweptTo = 0;
+  #nextSweepRow = 0;
 
   /**
    * `salt` is 32 random bits for the hash function. Anybody can compute buyers' lottery numbers once the sale has
    * opened, so without it an attacker could choose names that all fall into one bucket.
    */
   constructor(salt: number) {
-    this.#multiplier = salt | 1;
+    this.#hashMultiplier = salt | 1;
   }
 
   /**
    * Looks up a buyer. Departed buyers are removed lazily, so a large table may still return one who left a minute ago.
    */
   get(lot: number): Presence | undefined {
-    const row = this.#find(lot);
+    const row = this.#findRow(lot);
     return row === 0 ? undefined : presenceAt(this.#columns, row);
   }
 
   set(lot: number, presence: Presence): void {
-    let row = this.#find(lot);
+    let row = this.#findRow(lot);
     if (row === 0) {
       if (this.size === rowsMax) return;
       if (this.size === this.#columns.heads.length) this.#grow();
       row = ++this.size;
-      this.#link(row, lot);
+      this.#linkIntoBucket(row, lot);
     }
-    this.#write(row, presence);
+    this.#writeRow(row, presence);
   }
 
   /**
@@ -82,62 +87,63 @@ export class PresenceTable {
    * below `rankMin`.
    */
   takeCensus(nowMs: number, rankMin: number, threshold: number): Census {
-    this.#sweep(nowMs, rankMin);
-    const census = this.#count(nowMs, rankMin, threshold);
+    this.#removeDepartedBuyers(nowMs, rankMin);
+    const census = this.#sampleAndCount(nowMs, rankMin, threshold);
     // If all the sampled buyers have left or were admitted, the queue would wrongly seem empty, so count again with a
     // new sample.
     const listsNobody = census.isCut && (census.near.at(-1) ?? -1) < threshold;
-    return listsNobody ? this.#count(nowMs, rankMin, threshold) : census;
+    return listsNobody ? this.#sampleAndCount(nowMs, rankMin, threshold) : census;
   }
 
-  #count(nowMs: number, rankMin: number, threshold: number): Census {
-    const census = takeCensus(this.#select(nowMs, rankMin), threshold, this.#selection);
-    this.#selection = selectionAfter(census, threshold);
+  #sampleAndCount(nowMs: number, rankMin: number, threshold: number): Census {
+    const census = takeCensus(this.#selectRanks(nowMs, rankMin), threshold, this.#selection);
+    this.#selection = nextRankSelection(census, threshold);
     return census;
   }
 
-  #select(nowMs: number, rankMin: number): number[] {
+  #selectRanks(nowMs: number, rankMin: number): number[] {
     const { ranks } = this.#columns;
     const { bound, level } = this.#selection;
     const mask = (1 << level) - 1;
     const selected: number[] = [];
     for (let row = 1, last = this.size; row <= last; row++) {
       const rank = ranks[row] as number;
-      if ((rank <= bound || (rank & mask) === 0) && !this.#isGone(row, nowMs, rankMin)) selected.push(rank);
+      if ((rank <= bound || (rank & mask) === 0) && !this.#hasLeft(row, nowMs, rankMin)) selected.push(rank);
     }
     return selected;
   }
 
-  #sweep(nowMs: number, rankMin: number): void {
-    const from = this.#sweptTo || this.size;
-    this.#sweptTo = Math.max(0, from - rowsPerSweep);
-    for (let row = from; row > this.#sweptTo; row--) if (this.#isGone(row, nowMs, rankMin)) this.#remove(row);
+  #removeDepartedBuyers(nowMs: number, rankMin: number): void {
+    const from = this.#nextSweepRow || this.size;
+    this.#nextSweepRow = Math.max(0, from - rowsPerSweep);
+    for (let row = from; row > this.#nextSweepRow; row--)
+      if (this.#hasLeft(row, nowMs, rankMin)) this.#remove(row);
   }
 
-  #isGone(row: number, nowMs: number, rankMin: number): boolean {
+  #hasLeft(row: number, nowMs: number, rankMin: number): boolean {
     const { ranks, untilsMs } = this.#columns;
     return (untilsMs[row] as number) < nowMs || (ranks[row] as number) < rankMin;
   }
 
   #bucketOf(lot: number): number {
-    return Math.imul(lot, this.#multiplier) >>> Math.clz32(this.#columns.heads.length - 1);
+    return Math.imul(lot, this.#hashMultiplier) >>> Math.clz32(this.#columns.heads.length - 1);
   }
 
-  #find(lot: number): number {
+  #findRow(lot: number): number {
     const { heads, next, lots } = this.#columns;
     let row = heads[this.#bucketOf(lot)] as number;
     while (row !== 0 && lots[row] !== lot) row = next[row] as number;
     return row;
   }
 
-  #write(row: number, { rank, dueMs, untilMs }: Presence): void {
+  #writeRow(row: number, { rank, dueMs, untilMs }: Presence): void {
     const { ranks, duesMs, untilsMs } = this.#columns;
     ranks[row] = rank;
     duesMs[row] = dueMs;
     untilsMs[row] = untilMs;
   }
 
-  #link(row: number, lot: number): void {
+  #linkIntoBucket(row: number, lot: number): void {
     const { heads, next, lots } = this.#columns;
     const bucket = this.#bucketOf(lot);
     lots[row] = lot;
@@ -145,7 +151,7 @@ export class PresenceTable {
     heads[bucket] = row;
   }
 
-  #unlink(row: number): void {
+  #unlinkFromBucket(row: number): void {
     const { heads, next, lots } = this.#columns;
     let [links, at] = [heads, this.#bucketOf(lots[row] as number)];
     while (links[at] !== row) [links, at] = [next, links[at] as number];
@@ -155,20 +161,20 @@ export class PresenceTable {
   /** Removes a row, and moves the last row into the gap. */
   #remove(row: number): void {
     const last = this.size--;
-    this.#unlink(row);
+    this.#unlinkFromBucket(row);
     if (row === last) return;
-    this.#unlink(last);
-    this.#copy(this.#columns, last, row);
+    this.#unlinkFromBucket(last);
+    this.#copyRow(this.#columns, last, row);
   }
 
   #grow(): void {
     const old = this.#columns;
-    this.#columns = newColumns(this.size * growthFactor);
-    for (let row = 1; row <= this.size; row++) this.#copy(old, row, row);
+    this.#columns = allocateColumns(this.size * growthFactor);
+    for (let row = 1; row <= this.size; row++) this.#copyRow(old, row, row);
   }
 
-  #copy(source: Columns, from: number, to: number): void {
-    this.#link(to, source.lots[from] as number);
-    this.#write(to, presenceAt(source, from));
+  #copyRow(source: Columns, from: number, to: number): void {
+    this.#linkIntoBucket(to, source.lots[from] as number);
+    this.#writeRow(to, presenceAt(source, from));
   }
 }

@@ -6,26 +6,26 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sales } from "../../../app/features.ts";
 import { goods, inSession, named, openShop } from "../../../app/fixture.test-support.ts";
-import { apply, proposedWithTick, schema } from "../../../app/schema.ts";
+import { apply, commandsProposedWithTick, schema } from "../../../app/schema.ts";
 import type { barrierRules } from "../../../features/waiting-room/barriers.ts";
-import { findSale, salesTable, thresholdOf } from "../../../features/waiting-room/tables.ts";
+import { admissionThresholdOf, findSale, salesTable } from "../../../features/waiting-room/tables.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { ticks } from "../../../lib/units.ts";
 import { marketState } from "../../../market/state/market.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
-import { Room } from "./room.ts";
-import { Rooms } from "./rooms.ts";
-import { lotOf, readTicket, seedOf } from "./ticket.ts";
+import { WaitingRoom } from "./room.ts";
+import { WaitingRooms } from "./rooms.ts";
+import { deriveSaleSeed, drawLot, readTicket } from "./ticket.ts";
 
 const keys = new IdempotencyKeys("ab".repeat(32));
 const nonce = [1, 2, 3, 4] as const;
-const seed = seedOf(keys, nonce);
-const start = 1_700_000_000_000;
+const seed = deriveSaleSeed(keys, nonce);
+const startTimeMs = 1_700_000_000_000;
 const opensAfterMs = 5_000;
 
-interface Habits {
+interface SaleScenario {
   readonly buyers: number;
   readonly units: number;
   /** The fractions of buyers who leave before the opening (`early`), and who leave once they are admitted (`late`). */
@@ -48,7 +48,7 @@ interface Habits {
   readonly pauseMax?: number;
 }
 
-function play({
+function simulateSale({
   buyers,
   units,
   early = 0,
@@ -61,7 +61,7 @@ function play({
   backlogMs = 0,
   rules,
   pauseMax = Number.POSITIVE_INFINITY,
-}: Habits) {
+}: SaleScenario) {
   const { maxQuantity: _, restock: __, ...definition } = goods;
   const { market } = openShop({ ...definition, items: [{ name: "Rare", priceMinor: 1, quantity: units }] });
   market.rules = { ...market.rules, ...rules };
@@ -69,10 +69,10 @@ function play({
   const [stored, random] = [new StoredRowCache(schema), seededRandom(7)];
   let [nowMs, sequence, declined] = [0, 0, 0];
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
-    apply(market, { at: start + nowMs, commands }, stored).replies;
+    apply(market, { at: startTimeMs + nowMs, commands }, stored).replies;
   const sale = { name: "drop", items: ["Rare"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
-  run({ kind: "create-sale", id: inSession(sequence++), ...sale, opensAt: start + opensAfterMs });
-  const ask = (room?: Room) => {
+  run({ kind: "create-sale", id: inSession(sequence++), ...sale, opensAt: startTimeMs + opensAfterMs });
+  const ask = (room?: WaitingRoom) => {
     const report = room && { sale: room.view.sale.id, frontend: room.id, census: room.takeCensus(nowMs) };
     const [view] = sales.queries[0].run(market, {
       kind: "sale",
@@ -82,7 +82,7 @@ function play({
     });
     return view ?? assert.fail("the sale is gone");
   };
-  let rooms = [0, 1].map(() => new Room(keys, ask(), 0));
+  let rooms = [0, 1].map(() => new WaitingRoom(keys, ask(), 0));
   const crowd = Array.from({ length: buyers }, (_, i) => {
     const leaves = random() < early ? "early" : random() < late ? "late" : undefined;
     return {
@@ -100,7 +100,7 @@ function play({
     const ticket = readTicket(keys, buyer.ticket);
     if (buyer.isAdmitted && ticket !== undefined) {
       if (winners.length === units - 1 && declined++ < declining) return Number.POSITIVE_INFINITY;
-      const admission = { ...ticket, lot: lotOf(seed, buyer.name) };
+      const admission = { ...ticket, lot: drawLot(seed, buyer.name) };
       const order = {
         side: "buy",
         shape: "single",
@@ -113,7 +113,7 @@ function play({
     }
     if (buyer.leaves === "early" && nowMs >= opensAfterMs) return Number.POSITIVE_INFINITY;
     if (rooms.length === 0) return nowMs + 10_000 * random();
-    const room = rooms[Math.floor(random() * rooms.length)] as Room;
+    const room = rooms[Math.floor(random() * rooms.length)] as WaitingRoom;
     const { status, retryIn, rank = 0, place = 0, ...answer } = room.visit(buyer.name, ticket, nowMs);
     assert.notEqual(status, "missed");
     pauses.push(retryIn);
@@ -135,10 +135,10 @@ function play({
       rooms = rooms.slice(1);
     }
     if (nowMs === outageMs[0] && nowMs > 0) rooms = [];
-    if (nowMs === outageMs[1] && nowMs > 0) rooms = [new Room(keys, ask(), nowMs)];
+    if (nowMs === outageMs[1] && nowMs > 0) rooms = [new WaitingRoom(keys, ask(), nowMs)];
     for (const room of rooms) room.update(ask(room), nowMs, nowMs);
     if (nowMs % 1_000 === 0)
-      commands = Math.max(commands, run({ kind: "tick" }, ...proposedWithTick(market)).length - 1);
+      commands = Math.max(commands, run({ kind: "tick" }, ...commandsProposedWithTick(market)).length - 1);
   }
   assert.equal(commands, 1, "the room adds one command to a tick at most");
   const worst = Math.max(...winners.map(({ rank }) => rank));
@@ -146,12 +146,12 @@ function play({
     (each) => !each.leaves && !each.isAdmitted && each.rank > 0 && each.rank < worst,
   );
   const view = ask().sale;
-  const admitted = crowd.filter(({ rank }) => rank > 0 && rank < thresholdOf(view)).length;
+  const admitted = crowd.filter(({ rank }) => rank > 0 && rank < admissionThresholdOf(view)).length;
   return { crowd, winners, pauses, skipped, admitted, seconds: (nowMs - opensAfterMs) / 1_000 };
 }
 
 test("if no buyer leaves the queue, exactly one buyer is admitted for each unit, in the order of their ranks", () => {
-  const { crowd, skipped, admitted, seconds } = play({ buyers: 8_000, units: 200 });
+  const { crowd, skipped, admitted, seconds } = simulateSale({ buyers: 8_000, units: 200 });
   assert.deepEqual([admitted, skipped.length], [200, 0]);
   assert.ok(seconds < 10, `${seconds} s`);
   const waiting = crowd.filter(({ place }) => place > 0).sort((a, b) => a.rank - b.rank);
@@ -161,23 +161,23 @@ test("if no buyer leaves the queue, exactly one buyer is admitted for each unit,
 });
 
 test("the sale does not stall when most of the queue has left, before or after being admitted", () => {
-  assert.ok(play({ buyers: 2_000, units: 100, early: 0.9 }).seconds < 120);
-  const { seconds, admitted } = play({ buyers: 600, units: 100, late: 0.7 });
+  assert.ok(simulateSale({ buyers: 2_000, units: 100, early: 0.9 }).seconds < 120);
+  const { seconds, admitted } = simulateSale({ buyers: 600, units: 100, late: 0.7 });
   assert.ok(seconds < 420 && admitted < 450, `${seconds} s, ${admitted} admitted`);
 });
 
 test("no extra buyers are admitted while admitted buyers are still choosing", () => {
-  assert.equal(play({ buyers: 300, units: 100, choosingMs: 50_000 }).admitted, 100);
+  assert.equal(simulateSale({ buyers: 300, units: 100, choosingMs: 50_000 }).admitted, 100);
 });
 
 test("when the leader and a front-end die together, the new leader does not skip the buyers who were queueing at that front-end", () => {
-  const { admitted, seconds } = play({ buyers: 600, units: 100, hostDiesMs: 4_500 });
+  const { admitted, seconds } = simulateSale({ buyers: 600, units: 100, hostDiesMs: 4_500 });
   assert.equal(admitted, 100);
   assert.ok(seconds > 30 && seconds < 45, `${seconds} s`);
 });
 
 test("queued buyers are not treated as having left when overload delays all of their polls", () => {
-  const { admitted } = play({ buyers: 1_500, units: 100, late: 0.3, backlogMs: 20_000 });
+  const { admitted } = simulateSale({ buyers: 1_500, units: 100, late: 0.3, backlogMs: 20_000 });
   assert.ok(admitted < 180, `${admitted} admitted`);
 });
 
@@ -192,14 +192,14 @@ test("a buyer who is late to poll still counts as present while the front-end ha
       now: () => 0,
       backlogSinceMs: () => backlogSinceMs,
     };
-    const rooms = new Rooms(context as RouteContext);
+    const rooms = new WaitingRooms(context as RouteContext);
     let counted: number | undefined;
-    rooms.reads.ask = (query, then) => {
+    rooms.saleReads.ask = (query, then) => {
       assert.ok(query.kind === "sale");
       counted = query.report?.census.near.length;
       then({ views: sales.queries[0].run(market, query), more: false, position: market.position });
     };
-    rooms.find("drop", (room) => (room as Room).visit("ann", undefined, 0));
+    rooms.find("drop", (room) => (room as WaitingRoom).visit("ann", undefined, 0));
     rooms.tick(nowMs);
     return counted;
   };
@@ -210,16 +210,16 @@ test("a buyer who is late to poll still counts as present while the front-end ha
 });
 
 test("after an outage of all front-ends, the first buyers to return do not cause the others to be skipped", () => {
-  assert.equal(play({ buyers: 600, units: 100, outageMs: [4_500, 50_000] }).admitted, 100);
+  assert.equal(simulateSale({ buyers: 600, units: 100, outageMs: [4_500, 50_000] }).admitted, 100);
 });
 
 test("buyers who arrive in the same second after a sale has opened are all counted before any of them is admitted", () => {
   for (const burstMs of [6_000, 6_400, 6_800])
-    assert.equal(play({ buyers: 600, units: 100, burstMs }).admitted, 100);
+    assert.equal(simulateSale({ buyers: 600, units: 100, burstMs }).admitted, 100);
 });
 
 test("admissions speed up when admitted buyers keep declining the last unit", () => {
-  const { seconds } = play({ buyers: 300, units: 100, declining: 100 });
+  const { seconds } = simulateSale({ buyers: 300, units: 100, declining: 100 });
   assert.ok(seconds < 660, `${seconds} s`);
 });
 
@@ -227,22 +227,22 @@ test("admissions speed up when admitted buyers keep declining the last unit", ()
  * Settings under which a few hundred buyers get the long pauses of a large crowd. Admission barriers ignore the stock,
  * as if the units had been added after the barriers were set.
  */
-const crowded = { barrierTicksMax: 300, farPollsPerTick: 0.5, unbarredPerUnit: 0, unbarredPerTick: 0.5 };
+const crowdedRules = { barrierTicksMax: 300, farPollsPerTick: 0.5, unbarredPerUnit: 0, unbarredPerTick: 0.5 };
 
 test("the same buyers win a sale when they are told to poll rarely, even if processes die or their clients poll early", () => {
   // The buyers arrive just before the leader sets admission barriers, so that nobody is admitted before the barriers
   // exist.
   const sale = { buyers: 300, units: 240, burstMs: 8_000 };
-  const namesOf = ({ winners }: ReturnType<typeof play>) => winners.map(({ name }) => name).sort();
-  const expected = namesOf(play(sale));
-  const events: Partial<Habits>[] = [
+  const namesOf = ({ winners }: ReturnType<typeof simulateSale>) => winners.map(({ name }) => name).sort();
+  const expected = namesOf(simulateSale(sale));
+  const events: Partial<SaleScenario>[] = [
     {},
     { hostDiesMs: 30_000 },
     { hostDiesMs: 30_000, outageMs: [30_000, 32_000] },
     { pauseMax: 60 },
   ];
   for (const event of events) {
-    const played = play({ ...sale, rules: crowded, ...event });
+    const played = simulateSale({ ...sale, rules: crowdedRules, ...event });
     assert.ok(
       played.pauses.some((pause) => pause > 150),
       "some pauses are longer than an admission",
@@ -253,7 +253,12 @@ test("the same buyers win a sale when they are told to poll rarely, even if proc
 
 test("if buyers were told not to poll until after the opening, nobody is admitted before they have returned", () => {
   const rules = { barrierEveryTicks: 2, earlyPollsPerTick: 0.5 };
-  const { pauses, admitted, skipped, seconds } = play({ buyers: 300, units: 100, rules, hostDiesMs: 9_000 });
+  const { pauses, admitted, skipped, seconds } = simulateSale({
+    buyers: 300,
+    units: 100,
+    rules,
+    hostDiesMs: 9_000,
+  });
   assert.ok(pauses.some((pause) => pause > 150) && seconds < 620, `${seconds} s`);
   assert.deepEqual([admitted, skipped.length], [100, 0]);
 });
@@ -268,7 +273,7 @@ test("a promise not to admit a rank before some tick is kept despite a stale adm
     shop.run([
       { kind: "admit", steps: [{ ...step, below, barriers: [{ rank, until: ticks(market.ticks + 1) }] }] },
     ]);
-    return thresholdOf(findSale(market, "drop") ?? assert.fail());
+    return admissionThresholdOf(findSale(market, "drop") ?? assert.fail());
   };
   assert.deepEqual([admit(1, 5), admit(6, 9), admit(6, 9), admit(5, 9)], [1, 1, 1, 5]);
   shop.run([{ kind: "tick" }]);
@@ -276,7 +281,7 @@ test("a promise not to admit a rank before some tick is kept despite a stale adm
   const restored = salesTable.restored?.(
     findSale(market, "drop") ?? assert.fail(),
     marketState(market).counters,
-    start,
+    startTimeMs,
   );
   assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
 });
@@ -284,10 +289,12 @@ test("a promise not to admit a rank before some tick is kept despite a stale adm
 test("the leader marks a sold-out sale as having no queue, which unblocks the waiting list, even if a front-end has not reported", () => {
   const { market } = openShop();
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
-    apply(market, { at: start, commands }, new StoredRowCache(schema));
+    apply(market, { at: startTimeMs, commands }, new StoredRowCache(schema));
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
   run({ kind: "create-sale", id: inSession(0), ...sale });
   const step = { sale: market.position, below: 0, count: 0, frontends: [7] };
   run({ kind: "admit", steps: [{ ...step, hasQueue: true }] });
-  assert.deepEqual(proposedWithTick(market), [{ kind: "admit", steps: [{ ...step, hasQueue: false }] }]);
+  assert.deepEqual(commandsProposedWithTick(market), [
+    { kind: "admit", steps: [{ ...step, hasQueue: false }] },
+  ]);
 });

@@ -5,21 +5,21 @@
  */
 import { randomInt } from "node:crypto";
 import { arrivalAt, firstArrivalFromRank, rankOf } from "../../../features/waiting-room/admission.ts";
-import { shortPauseMax } from "../../../features/waiting-room/barriers.ts";
-import { type Census, waitingAhead } from "../../../features/waiting-room/census.ts";
-import { isIssued } from "../../../features/waiting-room/presale.ts";
+import { maxPollSecondsWithoutBarrier } from "../../../features/waiting-room/barriers.ts";
+import { type Census, countWaitingAhead } from "../../../features/waiting-room/census.ts";
+import { isPresaleAdmission } from "../../../features/waiting-room/presale.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
-import { statusOf } from "../../../features/waiting-room/replies.ts";
+import { saleStatusAt } from "../../../features/waiting-room/replies.ts";
 import {
   admissionStatusOf,
+  admissionThresholdOf,
   missedRankThreshold,
-  thresholdOf,
 } from "../../../features/waiting-room/tables.ts";
 import { equalHash } from "../../../lib/hash128.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { pauseBeforeOpening, pauseInQueue } from "./pauses.ts";
 import { type Presence, PresenceTable } from "./presence-table.ts";
-import { createLotDrawer, issueTicket, seedOf, type Ticket } from "./ticket.ts";
+import { createLotDrawer, deriveSaleSeed, issueTicket, type Ticket } from "./ticket.ts";
 
 /**
  * A buyer counts as having left when their next poll is overdue by this many seconds plus half of their pause. For a
@@ -36,11 +36,11 @@ const trackedBuyersMax = 1_000_000;
 const nearPlaceMax = 40_000;
 
 /** The reply to a buyer's poll of the queue. Times are in seconds. */
-export interface Place {
+export interface QueuePlace {
   readonly ticket: string;
   readonly status: "waiting" | "admitted" | "missed" | "sold-out";
   readonly retryIn: number;
-  readonly sale: ReturnType<typeof statusOf>;
+  readonly sale: ReturnType<typeof saleStatusAt>;
   readonly available: number;
   readonly held: number;
   readonly opensIn?: number;
@@ -49,33 +49,33 @@ export interface Place {
   readonly expiresIn?: number;
 }
 
-export class Room {
+export class WaitingRoom {
   /** Lets the leader distinguish this room's reports from those of other rooms, including rooms of an earlier process. */
   readonly id = randomInt(2 ** 32);
   view: SaleView;
   /** When the leader last sent the sale's state, by the monotonic clock. */
-  heardMs: number;
+  leaderHeardAtMs: number;
   /** When `view` was requested from the leader. Its data is no older than that. */
-  #askedMs: number;
-  readonly #keys: RouteContext["idempotencyKeys"];
-  readonly #lotOf: (customer: string) => number;
+  #viewRequestedAtMs: number;
+  readonly #signingKeys: RouteContext["idempotencyKeys"];
+  readonly #drawLot: (customer: string) => number;
   /**
    * The market's time minus this process's monotonic clock. The time that the leader reports lags by up to a tick, so
    * the highest offset seen is the most accurate.
    */
-  #offsetMs: number;
+  #clockOffsetMs: number;
   readonly #present = new PresenceTable(this.id);
   /** The estimated delay of all buyers' polls, as under overload. A buyer who is only this late has not left. */
   #commonDelayMs = 0;
-  #delaysMs: number[] = [];
+  #sampledDelaysMs: number[] = [];
 
   constructor(keys: RouteContext["idempotencyKeys"], view: SaleView, nowMs: number) {
-    this.#keys = keys;
-    this.#lotOf = createLotDrawer(seedOf(keys, view.sale.nonce));
+    this.#signingKeys = keys;
+    this.#drawLot = createLotDrawer(deriveSaleSeed(keys, view.sale.nonce));
     this.view = view;
-    this.heardMs = nowMs;
-    this.#askedMs = nowMs;
-    this.#offsetMs = view.time - nowMs;
+    this.leaderHeardAtMs = nowMs;
+    this.#viewRequestedAtMs = nowMs;
+    this.#clockOffsetMs = view.time - nowMs;
   }
 
   get isEmpty(): boolean {
@@ -84,10 +84,13 @@ export class Room {
 
   update(view: SaleView, askedMs: number, nowMs: number): void {
     const hasClockStepped = view.time < this.view.time;
-    this.#offsetMs = Math.max(view.time - nowMs, hasClockStepped ? Number.NEGATIVE_INFINITY : this.#offsetMs);
+    this.#clockOffsetMs = Math.max(
+      view.time - nowMs,
+      hasClockStepped ? Number.NEGATIVE_INFINITY : this.#clockOffsetMs,
+    );
     this.view = view;
-    this.heardMs = nowMs;
-    this.#askedMs = askedMs;
+    this.leaderHeardAtMs = nowMs;
+    this.#viewRequestedAtMs = askedMs;
   }
 
   /** Counts the buyers who are present, and forgets those who have left. */
@@ -96,7 +99,7 @@ export class Room {
     return this.#present.takeCensus(
       nowMs - this.#commonDelayMs,
       missedRankThreshold(sale, ticks),
-      thresholdOf(sale),
+      admissionThresholdOf(sale),
     );
   }
 
@@ -104,15 +107,15 @@ export class Room {
    * Handles one poll by a buyer, and returns their place. `customer` must be normalised with `customerKey`. `ticket` is
    * the ticket that the buyer sent, if any.
    */
-  visit(customer: string, ticket: Ticket | undefined, nowMs: number): Place {
+  visit(customer: string, ticket: Ticket | undefined, nowMs: number): QueuePlace {
     const { sale, ticks, available, held, census } = this.view;
-    const time = nowMs + this.#offsetMs;
-    const threshold = thresholdOf(sale);
-    const lot = this.#lotOf(customer);
+    const time = nowMs + this.#clockOffsetMs;
+    const threshold = admissionThresholdOf(sale);
+    const lot = this.#drawLot(customer);
     // Before the opening, every buyer takes part in the lottery. That includes a buyer with a later ticket, issued by a
     // front-end that had not yet heard that the opening was postponed.
     const isEarly = time < sale.opensAt && threshold === 0;
-    const hasPlace = ticket !== undefined && !isEarly && !isIssued(sale, ticket);
+    const hasPlace = ticket !== undefined && !isEarly && !isPresaleAdmission(sale, ticket);
     const had = hasPlace && equalHash(ticket.sale, sale.nonce) ? ticket.arrival : undefined;
     const hasMissed =
       had !== undefined && admissionStatusOf(sale, rankOf({ arrival: had, lot }), ticks) === "missed";
@@ -121,36 +124,43 @@ export class Room {
         ? Math.max(arrivalAt(time, sale.opensAt), firstArrivalFromRank(threshold))
         : had;
     const rank = rankOf({ arrival, lot });
-    const state = statusOf(sale, time);
+    const state = saleStatusAt(sale, time);
     const issued =
       hasPlace && arrival === had
         ? ticket.text
-        : issueTicket(this.#keys, { sale: sale.nonce, arrival, customer });
+        : issueTicket(this.#signingKeys, { sale: sale.nonce, arrival, customer });
     const isSoldOut = available + held === 0;
     if (sale.state === "ended") {
       const status = isSoldOut ? "sold-out" : "admitted";
-      return { ticket: issued, status, retryIn: shortPauseMax(sale), sale: state, available, held };
+      return {
+        ticket: issued,
+        status,
+        retryIn: maxPollSecondsWithoutBarrier(sale),
+        sale: state,
+        available,
+        held,
+      };
     }
-    const place = 1 + (census === undefined ? 0 : waitingAhead(census, threshold, rank));
-    const ageMs = nowMs - this.#askedMs;
+    const place = 1 + (census === undefined ? 0 : countWaitingAhead(census, threshold, rank));
+    const ageMs = nowMs - this.#viewRequestedAtMs;
     const jitter = randomInt(10_000) / 10_000;
     if (time < sale.opensAt) {
       const opensIn = Math.ceil(sale.opensAt - time) / 1_000;
       const retryIn = pauseBeforeOpening(this.view, ageMs, jitter, opensIn);
-      this.#remember(lot, place, this.#pausing(rank, retryIn, nowMs), nowMs);
+      this.#markPresent(lot, place, this.#presenceDuringPause(rank, retryIn, nowMs), nowMs);
       return { ticket: issued, status: "waiting", retryIn, sale: state, available, held, opensIn };
     }
     const standing = admissionStatusOf(sale, rank, ticks);
     if (typeof standing !== "number") {
       const status = isSoldOut ? "sold-out" : hasMissed ? "missed" : "waiting";
       const retryIn = pauseInQueue(this.view, ageMs, jitter, rank, place);
-      this.#remember(lot, place, this.#pausing(rank, retryIn, nowMs), nowMs);
+      this.#markPresent(lot, place, this.#presenceDuringPause(rank, retryIn, nowMs), nowMs);
       return { ticket: issued, status, retryIn, sale: state, available, held, rank, place };
     }
     // An admitted buyer may stop polling while choosing items, so keep them counted as present for that long.
     const choosing = sale.unitsPerBuyer === undefined ? sale.admissionSeconds / 2 : sale.admissionSeconds;
     const untilMs = nowMs + 1_000 * Math.max(2 + graceSeconds, isSoldOut ? 0 : choosing);
-    this.#remember(lot, place, { rank, dueMs: Number.POSITIVE_INFINITY, untilMs }, nowMs);
+    this.#markPresent(lot, place, { rank, dueMs: Number.POSITIVE_INFINITY, untilMs }, nowMs);
     const status = isSoldOut ? "sold-out" : "admitted";
     return {
       ticket: issued,
@@ -164,9 +174,9 @@ export class Room {
     };
   }
 
-  #pausing(rank: number, retryIn: number, nowMs: number): Presence {
+  #presenceDuringPause(rank: number, retryIn: number, nowMs: number): Presence {
     const dueMs = nowMs + 1_000 * retryIn;
-    const lateSeconds = Math.min(retryIn, shortPauseMax(this.view.sale)) / 2 + graceSeconds;
+    const lateSeconds = Math.min(retryIn, maxPollSecondsWithoutBarrier(this.view.sale)) / 2 + graceSeconds;
     return { rank, dueMs, untilMs: dueMs + 1_000 * lateSeconds };
   }
 
@@ -174,25 +184,25 @@ export class Room {
    * Records how late a buyer polled, and updates the estimate of the common delay. It uses the lower quartile of the
    * sample, because buyers who have polled another front-end in between wrongly seem late here.
    */
-  #noteReturn(delayMs: number): void {
-    if (delayMs < 0 || this.#delaysMs.push(delayMs) < delaySampleSize) return;
-    const quartile = this.#delaysMs.sort((a, b) => a - b)[delaySampleSize / 4] as number;
-    this.#commonDelayMs = Math.min(quartile, 2_000 * shortPauseMax(this.view.sale));
-    this.#delaysMs = [];
+  #recordPollDelay(delayMs: number): void {
+    if (delayMs < 0 || this.#sampledDelaysMs.push(delayMs) < delaySampleSize) return;
+    const quartile = this.#sampledDelaysMs.sort((a, b) => a - b)[delaySampleSize / 4] as number;
+    this.#commonDelayMs = Math.min(quartile, 2_000 * maxPollSecondsWithoutBarrier(this.view.sale));
+    this.#sampledDelaysMs = [];
   }
 
   /**
    * Records a buyer as present. A customer with several tickets is counted once, at the best rank with which they still
    * poll.
    */
-  #remember(lot: number, place: number, presence: Presence, nowMs: number): void {
+  #markPresent(lot: number, place: number, presence: Presence, nowMs: number): void {
     const known = this.#present.get(lot);
-    if (known !== undefined) this.#noteReturn(nowMs - known.dueMs);
+    if (known !== undefined) this.#recordPollDelay(nowMs - known.dueMs);
     const counts =
       known === undefined
         ? this.#present.size < trackedBuyersMax || place <= nearPlaceMax
         : presence.rank <= known.rank ||
-          known.rank < thresholdOf(this.view.sale) ||
+          known.rank < admissionThresholdOf(this.view.sale) ||
           known.untilMs + this.#commonDelayMs < nowMs;
     if (counts) this.#present.set(lot, presence);
   }

@@ -6,12 +6,12 @@
 import { foldName } from "../../../market/values/names.ts";
 import type { BackgroundHooks, FeatureSample } from "../../http/feature-api.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { Room } from "./room.ts";
+import { WaitingRoom } from "./room.ts";
 import { SaleReads } from "./sale-reads.ts";
 
 const reportEveryMs = 500;
 /** An empty room is closed after this time without a request. */
-const idleMs = 10_000;
+const roomIdleTimeoutMs = 10_000;
 /**
  * While the front-end has a backlog of requests, overdue buyers still count as present, but for at most this long. It
  * is limited because counting buyers who have really left slows the sale down.
@@ -19,10 +19,10 @@ const idleMs = 10_000;
 const backlogMsMax = 600_000;
 
 /** The result of looking up a sale's room. `unknown`: there is no such sale. `unavailable`: no leader has answered. */
-type RoomLookup = Room | "unknown" | "unavailable";
+type RoomLookup = WaitingRoom | "unknown" | "unavailable";
 
-interface Slot {
-  room: Room | undefined;
+interface RoomSlot {
+  room: WaitingRoom | undefined;
   usedMs: number;
   /** When the last query about this sale was sent to the leader. */
   askedMs: number;
@@ -31,17 +31,17 @@ interface Slot {
   waiting: ((found: RoomLookup) => void)[];
 }
 
-export class Rooms implements BackgroundHooks {
+export class WaitingRooms implements BackgroundHooks {
   /** Counts the replies to buyers' polls by status, for the metrics. */
-  readonly answers = { waiting: 0, admitted: 0, missed: 0, "sold-out": 0 };
-  readonly reads: SaleReads;
+  readonly answerCounts = { waiting: 0, admitted: 0, missed: 0, "sold-out": 0 };
+  readonly saleReads: SaleReads;
   readonly #context: RouteContext;
   /** One slot for each sale, keyed by the sale's case-folded name. */
-  readonly #slots = new Map<string, Slot>();
+  readonly #slots = new Map<string, RoomSlot>();
 
   constructor(context: RouteContext) {
     this.#context = context;
-    this.reads = new SaleReads(context);
+    this.saleReads = new SaleReads(context);
   }
 
   /**
@@ -61,23 +61,23 @@ export class Rooms implements BackgroundHooks {
     if (slot.room !== undefined) return then(slot.room);
     this.#slots.set(name, slot);
     slot.waiting.push(then);
-    return slot.isAsking ? undefined : this.#ask(name, slot, nowMs);
+    return slot.isAsking ? undefined : this.#reportToLeader(name, slot, nowMs);
   }
 
   tick(nowMs: number): void {
     for (const [name, slot] of this.#slots) {
       if (slot.isAsking || nowMs < slot.askedMs + reportEveryMs) continue;
-      if (slot.room?.isEmpty && nowMs > slot.usedMs + idleMs) this.#slots.delete(name);
-      else this.#ask(name, slot, nowMs);
+      if (slot.room?.isEmpty && nowMs > slot.usedMs + roomIdleTimeoutMs) this.#slots.delete(name);
+      else this.#reportToLeader(name, slot, nowMs);
     }
   }
 
   samples(): readonly FeatureSample[] {
     const name = "bazaar_queue_answers_total";
-    return Object.entries(this.answers).map(([status, value]) => ({ name, labels: { status }, value }));
+    return Object.entries(this.answerCounts).map(([status, value]) => ({ name, labels: { status }, value }));
   }
 
-  #ask(name: string, slot: Slot, sentMs: number): void {
+  #reportToLeader(name: string, slot: RoomSlot, sentMs: number): void {
     const { idempotencyKeys, now, backlogSinceMs } = this.#context;
     const { room, waiting } = slot;
     Object.assign(slot, { askedMs: sentMs, isAsking: true, waiting: [] });
@@ -90,12 +90,12 @@ export class Rooms implements BackgroundHooks {
       census: room.takeCensus(caughtUpMs),
     };
     const query = { kind: "sale", name, withCensus: true, ...(report && { report }) } as const;
-    this.reads.ask(query, (answer) => {
+    this.saleReads.ask(query, (answer) => {
       const rows = answer?.views;
       const [view] = rows ?? [];
       let found: RoomLookup = rows === undefined ? "unavailable" : "unknown";
       if (view !== undefined) {
-        found = room?.view.sale.id === view.sale.id ? room : new Room(idempotencyKeys, view, now());
+        found = room?.view.sale.id === view.sale.id ? room : new WaitingRoom(idempotencyKeys, view, now());
         found.update(view, sentMs, now());
       }
       if (rows !== undefined)
@@ -105,7 +105,7 @@ export class Rooms implements BackgroundHooks {
       // Requests that arrived during the query need another one if it found no room: the sale may have been created
       // since.
       if (slot.room !== undefined) for (const then of slot.waiting.splice(0)) then(slot.room);
-      else if (slot.waiting.length > 0) this.#ask(name, slot, now());
+      else if (slot.waiting.length > 0) this.#reportToLeader(name, slot, now());
       else this.#slots.delete(name);
     });
   }

@@ -2,33 +2,33 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BazaarClient } from "../../../client/index.ts";
-import { call } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
-import { addKey, bearer, buyerOf } from "../access/access.test-support.ts";
+import { fetchAnswer } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { addKey, bearer, buyerTokenHeaders } from "../access/access.test-support.ts";
 
 const opensAt = "2026-01-01T00:10:00Z";
-const pair = { sku: "r-41", quantity: 1, customer: "ann" };
+const annsOrder = { sku: "r-41", quantity: 1, customer: "ann" };
 const shopifyFile = (title: string): string =>
   "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price\n" +
   `runner,${title},Size,41,r-41,shopify,5,90\nrunner,,,42,r-42,shopify,5,90\n`;
 
-async function shopOf(t: TestContext) {
+async function startShopWithImports(t: TestContext) {
   const shop = await shopFor(t);
   return {
     ...shop,
     importFile: async (body: string) =>
-      (await call(`${shop.world.url}/stocks/import`, { method: "POST", body })).body.error,
+      (await fetchAnswer(`${shop.world.url}/stocks/import`, { method: "POST", body })).body.error,
     why: async (...request: Parameters<typeof shop.ok>) => (await shop.send(...request)).error?.why,
   };
 }
 
 for (const way of ["an import", "a change of the product", "an edit of its only variant"])
   test(`a product that is renamed by ${way} keeps its purchase limit, its customers' purchase counts and its running sale`, async (t) => {
-    const { ok, add, refused, importFile } = await shopOf(t);
+    const { ok, add, refused, importFile } = await startShopWithImports(t);
     if (way === "an import") assert.equal(await importFile(shopifyFile("Runer")), undefined);
     else await add("Shoe", { sku: "r-41", quantity: 5, product: "Runer" });
     await ok("PATCH /product-groups/Runer", { maxPerCustomer: 1 });
-    const { id } = await ok("POST /holds", pair);
+    const { id } = await ok("POST /holds", annsOrder);
     await ok("POST /sales", { name: "drop", products: ["Runer"], opensAt });
     if (way === "an import") assert.equal(await importFile(shopifyFile("Runner")), undefined);
     else if (way === "a change of the product") await ok("PATCH /product-groups/Runer", { name: "Runner" });
@@ -38,16 +38,16 @@ for (const way of ["an import", "a change of the product", "an edit of its only 
       await ok("PATCH /stocks/Shoe", { product: "Runner" });
     }
     assert.deepEqual((await ok("GET /sales/drop")).products, ["Runner"]);
-    await refused("not-admitted", "POST /holds", { ...pair, customer: "bob" });
+    await refused("not-admitted", "POST /holds", { ...annsOrder, customer: "bob" });
     await ok("POST /sales/drop/end");
     assert.equal((await ok("PATCH /product-groups/Runner", { name: "RUNNER" })).formerName, "Runner");
-    await refused("customer-limit", "POST /orders", pair);
+    await refused("customer-limit", "POST /orders", annsOrder);
     await ok(`DELETE /holds/${id}`);
-    await ok("POST /orders", pair);
+    await ok("POST /orders", annsOrder);
   });
 
 test("an edit or import is refused if it would take an item out of its running sale, or put it into two sales", async (t) => {
-  const { ok, add, refused, why, importFile } = await shopOf(t);
+  const { ok, add, refused, why, importFile } = await startShopWithImports(t);
   for (const name of ["A1", "A2", "B1"]) await add(name, { quantity: 2, product: name[0] });
   await add("Gift", { uses: [{ name: "A1" }, { name: "FishCo" }] });
   await ok("POST /sales", { name: "a", products: ["A"], items: ["BoarCo"] });
@@ -77,7 +77,7 @@ test("an edit or import is refused if it would take an item out of its running s
 });
 
 test("a variant cannot leave its product if that would let buyers bypass the product's purchase limit", async (t) => {
-  const { ok, add, why } = await shopOf(t);
+  const { ok, add, why } = await startShopWithImports(t);
   for (const name of ["A1", "A2", "A3"]) await add(name, { quantity: 2, product: "A" });
   await ok("PATCH /product-groups/A", { maxPerCustomer: 1 });
   assert.equal(await why("PATCH /stocks/A1", { product: "B", maxPerCustomer: 2 }), "loses-terms");
@@ -87,7 +87,7 @@ test("a variant cannot leave its product if that would let buyers bypass the pro
 });
 
 test("an item cannot start using another item's stock while some of its own units are held", async (t) => {
-  const { ok, add, why } = await shopOf(t);
+  const { ok, add, why } = await startShopWithImports(t);
   await add("Hall", { quantity: 10 });
   await add("Adult", { quantity: 50 });
   const { id } = await ok("POST /holds", { name: "Adult", quantity: 4 });
@@ -100,7 +100,7 @@ test("an item cannot start using another item's stock while some of its own unit
 });
 
 test("a sale's `available` counts a stock that several of its bundles share only once, in whatever order they are listed", async (t) => {
-  const { ok, add } = await shopOf(t);
+  const { ok, add } = await startShopWithImports(t);
   await add("Hall", { quantity: 5, retired: true });
   await add("Family", { uses: [{ name: "Hall", units: 4 }] });
   await add("Couple", { uses: [{ name: "Hall", units: 2 }] });
@@ -115,7 +115,7 @@ test("a sale's `available` counts a stock that several of its bundles share only
 });
 
 test("a postponed sale keeps the buyers' places in the queue, and admits nobody before the new opening", async (t) => {
-  const { ok, refused, why, world } = await shopOf(t);
+  const { ok, refused, why, world } = await startShopWithImports(t);
   await ok("POST /sales", { name: "drop", items: ["FishCo"], opensAt: "2026-01-01T00:01:00Z" });
   const { ticket } = await ok("POST /sales/drop/queue", { customer: "ann" });
   const order = { name: "FishCo", quantity: 1, customer: "ann", ticket };
@@ -134,12 +134,17 @@ test("a postponed sale keeps the buyers' places in the queue, and admits nobody 
 });
 
 test("in a presale, the shop's server can admit a customer past the queue, for a single purchase", async (t) => {
-  const { ok, refused, why, world } = await shopOf(t);
+  const { ok, refused, why, world } = await startShopWithImports(t);
   await ok("POST /sales", { name: "plain", items: ["BoarCo"] });
   await refused("no-presale", "POST /sales/plain/admissions", { customer: "ann" });
   await ok("POST /sales", { name: "drop", items: ["FishCo"], opensAt, presale: true, admissionSeconds: 10 });
   const web = await addKey(world, "checkout");
-  await refused("forbidden", "POST /sales/drop/admissions", { customer: "ann" }, await buyerOf(web, "ann"));
+  await refused(
+    "forbidden",
+    "POST /sales/drop/admissions",
+    { customer: "ann" },
+    await buyerTokenHeaders(web, "ann"),
+  );
   const issue = () =>
     ok(
       "POST /sales/drop/admissions",
@@ -150,7 +155,7 @@ test("in a presale, the shop's server can admit a customer past the queue, for a
   const order = { name: "FishCo", quantity: 1, customer: "ann", ticket };
   assert.equal(await why("POST /orders", { ...order, customer: "bob" }), "other-customer");
   const { id } = await ok("POST /holds", order);
-  await ok(`PATCH /holds/${id}`, { ...linesOf({ FishCo: 2 }), ticket });
+  await ok(`PATCH /holds/${id}`, { ...bodyWithLines({ FishCo: 2 }), ticket });
   assert.deepEqual(await issue(), { ticket, expiresIn: 10 });
   assert.equal(await why("POST /orders", order), "used");
   const place = await ok("POST /sales/drop/queue", { ticket });

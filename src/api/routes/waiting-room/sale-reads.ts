@@ -25,7 +25,7 @@ export class SaleReads {
    * For each sale that is being read now: the callbacks that wait for its next read. Keyed by the sale's case-folded
    * name.
    */
-  readonly #next = new Map<string, OnSalesRead[]>();
+  readonly #waitingForNextRead = new Map<string, OnSalesRead[]>();
 
   constructor(context: Pick<RouteContext, "replicas" | "now">) {
     this.#context = context;
@@ -47,19 +47,19 @@ export class SaleReads {
    * Reads one sale by name. Any visitor can trigger this, so all requests that arrive during a read share the next
    * read.
    */
-  one(given: string, then: OnSalesRead): void {
+  readOne(given: string, then: OnSalesRead): void {
     const name = foldName(given);
-    const waiting = this.#next.get(name);
-    if (waiting === undefined) this.#read(name, [then]);
+    const waiting = this.#waitingForNextRead.get(name);
+    if (waiting === undefined) this.#readForAll(name, [then]);
     else waiting.push(then);
   }
 
-  #read(name: string, readers: readonly OnSalesRead[]): void {
+  #readForAll(name: string, readers: readonly OnSalesRead[]): void {
     const next: OnSalesRead[] = [];
-    this.#next.set(name, next);
+    this.#waitingForNextRead.set(name, next);
     this.ask({ kind: "sale", name, withCensus: false }, (found) => {
-      if (next.length > 0) this.#read(name, next);
-      else this.#next.delete(name);
+      if (next.length > 0) this.#readForAll(name, next);
+      else this.#waitingForNextRead.delete(name);
       for (const then of readers) then(found);
     });
   }

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { createHmac, hash } from "node:crypto";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
-import { addKey, bearer, buyerOf, localTokenHeaders } from "../access/access.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { addKey, bearer, buyerTokenHeaders, localTokenHeaders } from "../access/access.test-support.ts";
 
-async function saleOf(t: TestContext, sale: object = { items: ["Rare"] }) {
+async function startShopWithSale(t: TestContext, sale: object = { items: ["Rare"] }) {
   const shop = await shopFor(t);
   const { ok, add, world } = shop;
   await add("Rare", { quantity: 2, product: "Shoe" });
@@ -34,14 +34,14 @@ async function saleOf(t: TestContext, sale: object = { items: ["Rare"] }) {
 
 describe("sales with a waiting room", { concurrency: true }, () => {
   test("during a sale, every order or hold for its items needs a ticket, unless it comes from an admin key", async (t) => {
-    const { ok, why, send, world, quantities } = await saleOf(t);
+    const { ok, why, send, world, quantities } = await startShopWithSale(t);
     const [admin, web] = [await addKey(world, "admin"), await addKey(world, "checkout")];
     const { id } = await ok("POST /holds", { name: "Other", quantity: 1 });
     const rare = { name: "Rare", quantity: 1 };
     assert.equal(await why("POST /orders", rare), "no-ticket");
     assert.equal(await why("POST /orders", { name: "Gift", quantity: 1 }, bearer(web.secret)), "no-ticket");
-    assert.equal(await why("POST /holds", rare, await buyerOf(admin, "ann")), "no-ticket");
-    assert.equal(await why(`PATCH /holds/${id}`, linesOf({ Rare: 1 })), "no-ticket");
+    assert.equal(await why("POST /holds", rare, await buyerTokenHeaders(admin, "ann")), "no-ticket");
+    assert.equal(await why(`PATCH /holds/${id}`, bodyWithLines({ Rare: 1 })), "no-ticket");
     assert.equal((await send("POST /orders/batch", { orders: [rare] })).data[0].error.code, 403);
     assert.deepEqual(await quantities("Rare"), [2]);
     await ok("POST /orders", rare, bearer(admin.secret));
@@ -51,7 +51,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
   });
 
   test("a buyer who joins before the opening gets a rank that anybody can verify from the published seed, and joining twice does not change it", async (t) => {
-    const { ok, visit, waitFor, created, why, world } = await saleOf(t, {
+    const { ok, visit, waitFor, created, why, world } = await startShopWithSale(t, {
       items: ["Rare"],
       opensAt: "2026-01-01T00:01:00Z",
     });
@@ -82,7 +82,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
   });
 
   test("a sale's `admitsIn` says how long admissions wait for buyers on long polling pauses, after the opening was moved earlier", async (t) => {
-    const { ok, visit, beCounted, world } = await saleOf(t, {
+    const { ok, visit, beCounted, world } = await startShopWithSale(t, {
       items: ["Rare"],
       opensAt: "2100-01-01T00:00:00Z",
     });
@@ -96,7 +96,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
   });
 
   test("an admitted ticket is valid for one purchase by its own customer, and a refused order does not use it up", async (t) => {
-    const { ok, refused, waitFor, why, world } = await saleOf(t, { products: ["shoe"] });
+    const { ok, refused, waitFor, why, world } = await startShopWithSale(t, { products: ["shoe"] });
     const { ticket } = await waitFor("admitted", { customer: "ann" });
     const order = { name: "Rare", quantity: 1, customer: "ann", ticket };
     assert.equal(await why("POST /orders", { ...order, customer: "bob" }), "other-customer");
@@ -105,18 +105,21 @@ describe("sales with a waiting room", { concurrency: true }, () => {
     await refused("insufficient-stock", "POST /orders", { ...order, quantity: 3 });
     const { id } = await ok("POST /holds", order);
     assert.equal(await why("POST /orders", order), "used");
-    await ok(`PATCH /holds/${id}`, { ...linesOf({ Rare: 2 }), ticket });
+    await ok(`PATCH /holds/${id}`, { ...bodyWithLines({ Rare: 2 }), ticket });
     world.market.tick(62);
-    await ok(`PATCH /holds/${id}`, { ...linesOf({ Rare: 1, Other: 1 }), ticket });
-    assert.equal(await why(`PATCH /holds/${id}`, { ...linesOf({ Rare: 2, Other: 1 }), ticket }), "used");
-    await ok(`PATCH /holds/${id}`, linesOf({ Other: 1, FishCo: 5 }));
-    assert.equal(await why(`PATCH /holds/${id}`, { ...linesOf({ Other: 2 }), ticket }), "used");
+    await ok(`PATCH /holds/${id}`, { ...bodyWithLines({ Rare: 1, Other: 1 }), ticket });
+    assert.equal(
+      await why(`PATCH /holds/${id}`, { ...bodyWithLines({ Rare: 2, Other: 1 }), ticket }),
+      "used",
+    );
+    await ok(`PATCH /holds/${id}`, bodyWithLines({ Other: 1, FishCo: 5 }));
+    assert.equal(await why(`PATCH /holds/${id}`, { ...bodyWithLines({ Other: 2 }), ticket }), "used");
     await ok(`POST /holds/${id}/confirm`, { version: 4 });
     assert.equal((await ok("POST /sales/drop/end")).buyers, 1);
   });
 
   test("a buyer who lets their admission expire gets a new ticket at the back of the queue", async (t) => {
-    const { ok, waitFor, visit, why, world } = await saleOf(t);
+    const { ok, waitFor, visit, why, world } = await startShopWithSale(t);
     const first = await waitFor("admitted", { customer: "ann" });
     const { id } = await ok("POST /holds", { name: "Rare", quantity: 2 }, localTokenHeaders);
     world.market.tick(62);
@@ -132,7 +135,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
   });
 
   test("a paused sale admits nobody, and units that its queue needs are not offered to the item's waiting list", async (t) => {
-    const { ok, waitFor, visit, beCounted, world, quantities } = await saleOf(t);
+    const { ok, waitFor, visit, beCounted, world, quantities } = await startShopWithSale(t);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
     const entry = await ok("POST /waiting-list", { name: "Rare", customer: "bob", quantity: 2 });
     assert.equal((await ok("POST /sales/drop/pause")).status, "paused");
@@ -152,7 +155,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
   });
 
   test("a ticket for a sale of an item also allows buying bundles that use it, but not the items of another sale", async (t) => {
-    const { ok, waitFor, add, why } = await saleOf(t);
+    const { ok, waitFor, add, why } = await startShopWithSale(t);
     await ok("PATCH /stocks/Rare", { retired: true });
     const { ticket } = await waitFor("admitted", { customer: "ann" });
     await ok("POST /orders", { name: "Gift", quantity: 1, customer: "ann", ticket });
@@ -166,7 +169,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
   });
 
   test("while a sale is sold out, a declined waiting-list offer passes to the next customer on the list, not to the sale's queue", async (t) => {
-    const { ok, waitFor, visit, beCounted, world } = await saleOf(t);
+    const { ok, waitFor, visit, beCounted, world } = await startShopWithSale(t);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
     const join = (customer: string) => ok("POST /waiting-list", { name: "Rare", quantity: 2, customer });
     const [first, second] = [await join("ann"), await join("bob")];
@@ -181,7 +184,7 @@ describe("sales with a waiting room", { concurrency: true }, () => {
   });
 
   test("a new sale is refused if a running sale has the same name or any of the same items", async (t) => {
-    const { ok, refused, send } = await saleOf(t);
+    const { ok, refused, send } = await startShopWithSale(t);
     await refused("sale-exists", "POST /sales", { name: "Drop", items: ["Other"] });
     await refused("sale-overlaps", "POST /sales", { name: "next", products: ["Shoe"] });
     await refused("sale-overlaps", "POST /sales", { name: "next", items: ["Gift"] });

@@ -32,7 +32,7 @@ export const saleInPath: PathParameter<string> = {
   read: (given) => readValue(text, given, "the sale's name"),
 };
 
-const pacing = optional(
+const pacingField = optional(
   describe(
     "`scarcest` keeps `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.",
     oneOfWords(...pacings),
@@ -53,7 +53,7 @@ const saleFields = object("a sale", {
       integerIn(1, saleLimits.unitsPerBuyerMax),
     ),
   ),
-  pacing,
+  pacing: pacingField,
   admissionSeconds: optional(
     describe(
       `How long an admitted buyer has to order or to make a hold; by default ${admissionSecondsByDefault}.`,
@@ -83,7 +83,10 @@ export const newSale = annotate(
 
 export const saleChange = annotate(
   convert(
-    object("a change of a sale", { opensAt: optional(describe("A past time means now.", time)), pacing }),
+    object("a change of a sale", {
+      opensAt: optional(describe("A past time means now.", time)),
+      pacing: pacingField,
+    }),
     (body) => {
       if (body.opensAt !== undefined && body.pacing === undefined)
         return { kind: "reschedule-sale", opensAt: body.opensAt } as const;
@@ -122,7 +125,7 @@ export const queueVisitBody = annotate(
 );
 
 const saleStatus = stringEnum("scheduled", "open", "paused", "ended");
-const stock = {
+const saleStockFields = {
   available: describe("Units that can be bought now.", integer),
   held: describe("Units in holds, which may come back.", integer),
 };
@@ -145,7 +148,7 @@ export const saleReply = namedSchema(
         "What the lots are drawn from. It is shown from two seconds after the opening on.",
         string,
       ),
-      ...stock,
+      ...saleStockFields,
       unitsPerBuyer: describe("How many units one admission can take, if that is limited.", integer),
       pacing: describe("Absent until one is chosen; `total` applies meanwhile.", stringEnum(...pacings)),
       issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
@@ -172,7 +175,7 @@ export const placeReply = namedSchema(
         decimal,
       ),
       sale: saleStatus,
-      ...stock,
+      ...saleStockFields,
     },
     {
       opensIn: describe("Seconds until the opening.", decimal),

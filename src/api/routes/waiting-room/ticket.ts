@@ -9,11 +9,11 @@ import { lotDigits } from "../../../features/waiting-room/admission.ts";
 import { formatHash, type Hash128, parseHash } from "../../../lib/hash128.ts";
 import { hmacWith, isSameSignature } from "../../../lib/hmac.ts";
 import { salesSince } from "../../../market/versions.ts";
-import { type ErrorKind, type Problem, problem, unsupported } from "../../http/request/problem.ts";
+import { type ErrorKind, type Problem, problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { describe, field, mustBe, optional } from "../../http/schemas/reader.ts";
 
-type Keys = Pick<RouteContext["idempotencyKeys"], "secretFor">;
+type SecretSource = Pick<RouteContext["idempotencyKeys"], "secretFor">;
 
 const ticketCharactersMax = 1_000;
 const signatureBytes = 16;
@@ -28,21 +28,21 @@ export const ticketField = { ticket: optional(describe("The ticket from a sale's
 
 export type WithTicket<T> = T & { readonly ticket?: string };
 
-export const invalidTicket: ErrorKind = {
+export const invalidTicketError: ErrorKind = {
   reason: "invalid-ticket",
   status: 403,
   meaning: "The ticket is forged, or another customer's.",
 };
 
 export const forgedTicketProblem = problem(
-  invalidTicket,
+  invalidTicketError,
   "This market has not issued the ticket. Send it exactly as it came from the sale's queue, or join the queue without one.",
 );
 
 /**
  * Derives the seed of a sale's lottery from the market's secret. The seed is not published until the sale has opened.
  */
-export const seedOf = (keys: Keys, nonce: Hash128): string =>
+export const deriveSaleSeed = (keys: SecretSource, nonce: Hash128): string =>
   keys.secretFor(`sale:${formatHash(nonce)}`).toString("hex");
 
 export const hashOfSeed = (seed: string): string => hash("sha256", seed);
@@ -55,14 +55,14 @@ export function createLotDrawer(seed: string): (customer: string) => number {
   return (customer) => Number.parseInt(hmac(customer).slice(0, lotDigits), 16);
 }
 
-export const lotOf = (seed: string, customer: string): number => createLotDrawer(seed)(customer);
+export const drawLot = (seed: string, customer: string): number => createLotDrawer(seed)(customer);
 
-const signatureOf = (keys: Keys, text: string): string =>
+const signTicketText = (keys: SecretSource, text: string): string =>
   keys.secretFor(`ticket:${text}`).toString("base64url", 0, signatureBytes);
 
-export function issueTicket(keys: Keys, { sale, arrival, customer }: Omit<Admission, "lot">): string {
+export function issueTicket(keys: SecretSource, { sale, arrival, customer }: Omit<Admission, "lot">): string {
   const text = `${formatHash(sale)}.${arrival}.${Buffer.from(customer).toString("base64url")}`;
-  return `${text}.${signatureOf(keys, text)}`;
+  return `${text}.${signTicketText(keys, text)}`;
 }
 
 /** A verified waiting-room ticket: its fields, and its original signed text. */
@@ -76,9 +76,9 @@ export interface Ticket extends Omit<Admission, "lot"> {
 let lastNonce = { text: "", sale: parseHash("") };
 
 /** Verifies and parses a ticket. Returns undefined if this market did not issue it. */
-export function readTicket(keys: Keys, text: string): Ticket | undefined {
+export function readTicket(keys: SecretSource, text: string): Ticket | undefined {
   const end = text.lastIndexOf(".");
-  if (!isSameSignature(text.slice(end + 1), signatureOf(keys, text.slice(0, end)))) return undefined;
+  if (!isSameSignature(text.slice(end + 1), signTicketText(keys, text.slice(0, end)))) return undefined;
   const [nonce = "", arrival = "", encoded = ""] = text.split(".");
   if (nonce !== lastNonce.text) lastNonce = { text: nonce, sale: parseHash(nonce) };
   const { sale } = lastNonce;
@@ -99,6 +99,6 @@ export function withAdmission<T extends object>(
   const read = readTicket(keys, request.ticket);
   if (read === undefined) return forgedTicketProblem;
   const { sale, arrival, customer } = read;
-  const admission = { sale, arrival, customer, lot: lotOf(seedOf(keys, sale), customer) };
-  return unsupported(replicas.rules, salesSince, "tickets") ?? { ...request, admission };
+  const admission = { sale, arrival, customer, lot: drawLot(deriveSaleSeed(keys, sale), customer) };
+  return rulesVersionProblem(replicas.rules, salesSince, "tickets") ?? { ...request, admission };
 }

@@ -6,16 +6,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sales } from "../../../app/features.ts";
 import { goods, inSession, named, openShop } from "../../../app/fixture.test-support.ts";
-import { apply, proposedWithTick, schema } from "../../../app/schema.ts";
+import { apply, commandsProposedWithTick, schema } from "../../../app/schema.ts";
 import { lotBits } from "../../../features/orders/admission.ts";
 import { rankOf } from "../../../features/waiting-room/admission.ts";
 import { takeCensus } from "../../../features/waiting-room/census.ts";
-import { admissionStatusOf, findSale, thresholdOf } from "../../../features/waiting-room/tables.ts";
+import { admissionStatusOf, admissionThresholdOf, findSale } from "../../../features/waiting-room/tables.ts";
 import { present } from "../../../lib/assert.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
-import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 import { localTokenHeaders } from "../access/access.test-support.ts";
 
 const nonce = [1, 2, 3, 4] as const;
@@ -25,7 +25,7 @@ const admissionSeconds = 20;
  * Simulates a sale with a queue of buyers, numbered from 0 by their place. Admitted buyers are left out of the reports
  * to the leader, as if their front-end had died.
  */
-function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefined, items = ["LP"]) {
+function simulateQueue(units: number, buyers: number, unitsPerBuyer: number | undefined, items = ["LP"]) {
   const { maxQuantity: _, restock: __, ...definition } = goods;
   const pack = (name: string, size: number) =>
     ({
@@ -72,7 +72,7 @@ function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefin
     /** Lets this many seconds pass, and returns how many buyers have been admitted so far. */
     wait(seconds: number): number {
       for (let i = 0; i < seconds; i++) {
-        const threshold = thresholdOf(sale());
+        const threshold = admissionThresholdOf(sale());
         const census = takeCensus(
           ranks.filter((rank) => rank >= threshold),
           threshold,
@@ -84,7 +84,7 @@ function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefin
           report: { sale: sale().id, frontend: 1, census },
         });
         at += 1_000;
-        run({ kind: "tick" }, ...proposedWithTick(market));
+        run({ kind: "tick" }, ...commandsProposedWithTick(market));
       }
       return sale().admitted;
     },
@@ -114,7 +114,7 @@ function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefin
 
 test("when four buyers each want two of four units, unitsPerBuyer ensures that the first in line gets theirs", () => {
   const outcomes = [undefined, 2].map((unitsPerBuyer) => {
-    const { wait, buy } = queueFor(4, 4, unitsPerBuyer);
+    const { wait, buy } = simulateQueue(4, 4, unitsPerBuyer);
     return [wait(8), [3, 2, 1, 0].filter((buyer) => buy(buyer, 2) === "placed")];
   });
   assert.deepEqual(outcomes, [
@@ -124,14 +124,14 @@ test("when four buyers each want two of four units, unitsPerBuyer ensures that t
 });
 
 test("with unitsPerBuyer, units stay reserved for an admitted buyer while their hold can still grow, which delays the next admission", () => {
-  const { wait, hold, buy } = queueFor(3, 5, 2);
+  const { wait, hold, buy } = simulateQueue(3, 5, 2);
   assert.deepEqual([wait(8), hold(0, 1), wait(5)], [1, "hold", 1]);
   assert.deepEqual([wait(admissionSeconds), buy(1, 1), wait(5)], [2, "placed", 3]);
 });
 
 test("a sale admits only as many buyers as could all buy its largest multipack, even if that multipack is outside the sale", () => {
-  assert.equal(queueFor(8, 9, 2, ["Single", "Pair"]).wait(8), 2);
-  assert.equal(queueFor(8, 9, 2, ["LP", "Pair"]).wait(8), 4);
+  assert.equal(simulateQueue(8, 9, 2, ["Single", "Pair"]).wait(8), 2);
+  assert.equal(simulateQueue(8, 9, 2, ["LP", "Pair"]).wait(8), 4);
 });
 
 test("with unitsPerBuyer, no buyer gets a unit that an admitted buyer ahead of them wants, despite random timing and leader changes", () => {
@@ -139,7 +139,7 @@ test("with unitsPerBuyer, no buyer gets a unit that an admitted buyer ahead of t
     const random = seededRandom(seed);
     const limit = integerBetween(random, 1, 4);
     let left = integerBetween(random, 1, 20);
-    const { market, wait, standing, buy } = queueFor(left, 100, limit);
+    const { market, wait, standing, buy } = simulateQueue(left, 100, limit);
     const wishes = new Map(Array.from({ length: 100 }, (_, i) => [99 - i, integerBetween(random, 1, limit)]));
     const admitted = () => [...wishes].filter(([buyer]) => typeof standing(buyer) === "number");
     for (let second = 0; left > 0; second++) {
@@ -167,7 +167,7 @@ test("with `scarcest` pacing, no buyer gets a unit of any item that an admitted 
   for (let seed = 1; seed <= byDepth(10, 20, 500); seed++) {
     const random = seededRandom(seed);
     const left = { LP: integerBetween(random, 1, 12), CD: 40 };
-    const { market, wait, standing, buy, pace } = queueFor(left.LP, 40, 2, ["LP", "CD"]);
+    const { market, wait, standing, buy, pace } = simulateQueue(left.LP, 40, 2, ["LP", "CD"]);
     pace("scarcest");
     const wishes = new Map(
       Array.from({ length: 40 }, (_, i) => [39 - i, present(offers[integerBetween(random, 0, 2)], "a wish")]),
@@ -194,14 +194,14 @@ test("with `scarcest` pacing, no buyer gets a unit of any item that an admitted 
 
 test("with `scarcest` pacing and one unit of an item left, buyers are admitted one at a time until it is sold or the pacing changes", () => {
   for (const isSold of [true, false]) {
-    const { wait, buy, pace } = queueFor(1, 30, 2, ["LP", "CD"]);
+    const { wait, buy, pace } = simulateQueue(1, 30, 2, ["LP", "CD"]);
     assert.deepEqual([pace("scarcest"), wait(8), buy(0, 2, "CD"), wait(3)], ["sale", 1, "placed", 2]);
     assert.deepEqual([isSold ? buy(1, 1) : pace("total"), wait(3)], isSold ? ["placed", 21] : ["sale", 20]);
   }
 });
 
 test("with `scarcest` pacing, the scarcest item stays reserved for an admitted buyer who could still swap their hold to it", () => {
-  const { wait, hold, swap, buy, pace } = queueFor(2, 30, 2, ["LP", "CD"]);
+  const { wait, hold, swap, buy, pace } = simulateQueue(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2, "CD"), wait(5), wait(admissionSeconds)], [1, "hold", 1, 2]);
   assert.deepEqual([swap(0, 2), hold(1, 2, "CD"), swap(1, 2)], ["refused", "hold", "hold"]);
@@ -209,7 +209,7 @@ test("with `scarcest` pacing, the scarcest item stays reserved for an admitted b
 });
 
 test("with `scarcest` pacing, a buyer can still shrink their hold after their admission has expired", () => {
-  const { wait, hold, swap, pace } = queueFor(2, 30, 2, ["LP", "CD"]);
+  const { wait, hold, swap, pace } = simulateQueue(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2), wait(admissionSeconds + 5), swap(0, 1)], [1, "hold", 1, "hold"]);
 });
@@ -238,7 +238,7 @@ test("an admitted buyer cannot exceed unitsPerBuyer through an order, a pack, a 
   assert.equal((await ok("POST /sales", { ...sale, unitsPerBuyer: 2 })).unitsPerBuyer, 2);
   const ann = { customer: "ann" };
   const { ticket } = await ok("POST /sales/drop/admissions", ann);
-  const taking = (units: Record<string, number>) => ({ ...linesOf(units), ticket });
+  const taking = (units: Record<string, number>) => ({ ...bodyWithLines(units), ticket });
   const refusal = await refused("admission-limit", "POST /orders", { ...ann, ...taking({ Pair: 2 }) });
   assert.partialDeepStrictEqual(refusal, { code: 409, sale: "drop", requested: 4, available: 2 });
   const { id } = await ok("POST /holds", { ...ann, ...taking({ LP: 1, FishCo: 5 }) });
@@ -246,11 +246,11 @@ test("an admitted buyer cannot exceed unitsPerBuyer through an order, a pack, a 
   await ok(`PATCH /holds/${id}`, taking({ LP: 2 }));
   const { number } = await ok(`POST /holds/${id}/confirm`, { version: 2 });
   const [exchange, one] = [`POST /orders/${number}/exchange`, { return: [{ line: 0, quantity: 1 }] }];
-  await refused("not-admitted", exchange, { ...one, ...linesOf({ Pair: 1 }) });
+  await refused("not-admitted", exchange, { ...one, ...bodyWithLines({ Pair: 1 }) });
   await ok("POST /sales/drop/admissions", ann);
   await refused("admission-limit", exchange, { ...one, ...taking({ LP: 4 }) });
   await ok(exchange, { ...one, ...taking({ LP: 3 }) });
-  await ok("POST /orders", linesOf({ LP: 5 }), localTokenHeaders);
+  await ok("POST /orders", bodyWithLines({ LP: 5 }), localTokenHeaders);
 });
 
 test("with a default saleUnitsPerBuyer, a new sale's unitsPerBuyer is its items' purchase limit or that default, raised to fit its largest bundle", async (t) => {

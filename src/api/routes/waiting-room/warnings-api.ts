@@ -3,10 +3,10 @@
  * and advice.
  */
 import { bundleWarningsMax, type Warning, warningRow } from "../../../features/waiting-room/warnings.ts";
-import { shellWord } from "../../../lib/shell-word.ts";
+import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import { correctionsSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { readCurrent } from "../../http/reads/read-services.ts";
+import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
@@ -18,9 +18,9 @@ const recreateSaleAdvice = (units: number | undefined): string =>
   `End the sale and create it again with ${units} as its units per buyer (unitsPerBuyer). Buyers who wait lose their places.`;
 
 const pacingAdvice = (sale: string, pacing: string): string =>
-  `Use the sale's page in the back office, or \`bazaar sale pace ${shellWord(sale)} --pacing ${pacing}\`. Nobody loses their place.`;
+  `Use the sale's page in the back office, or \`bazaar sale pace ${quoteForShell(sale)} --pacing ${pacing}\`. Nobody loses their place.`;
 
-const texts: Readonly<
+const warningTexts: Readonly<
   Record<Warning["kind"], (warning: Warning) => Record<"title" | "meaning" | "advice", string>>
 > = {
   "hidden-item": ({ name, item }) => ({
@@ -59,7 +59,7 @@ const texts: Readonly<
 const warningReply = namedSchema(
   "SaleWarning",
   reply({
-    kind: stringEnum(...Object.keys(texts)),
+    kind: stringEnum(...Object.keys(warningTexts)),
     name: describe("The sale, or for `bypassed-terms` the used item.", string),
     title: string,
     meaning: string,
@@ -81,8 +81,15 @@ export const api = featureApi({
       },
       reply: data(array(warningReply)),
       handle: ({ context, http, query: { item } }) =>
-        readCurrent(context, http, { kind: "sale-warnings", ...(item && { item }) }, warningRow, (rows) =>
-          JSON.stringify(rows.map((row) => ({ kind: row.kind, name: row.name, ...texts[row.kind](row) }))),
+        serveLinearizableQuery(
+          context,
+          http,
+          { kind: "sale-warnings", ...(item && { item }) },
+          warningRow,
+          (rows) =>
+            JSON.stringify(
+              rows.map((row) => ({ kind: row.kind, name: row.name, ...warningTexts[row.kind](row) })),
+            ),
         ),
     }),
   ],

@@ -9,35 +9,37 @@ import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import ipaddr from "ipaddr.js";
 
-export type AllowsAddress = (address: string) => boolean;
+export type AddressCheck = (address: string) => boolean;
 
 /** The address of an Azure service that only Azure's virtual machines can reach. IANA's registries do not list it. */
-const azureHost = "168.63.129.16";
+const azureInternalAddress = "168.63.129.16";
 
 /** The only IPv6 range from which IANA currently assigns global addresses. */
-const globalUnicast = ipaddr.IPv6.parseCIDR("2000::/3");
+const globalUnicastRange = ipaddr.IPv6.parseCIDR("2000::/3");
 
 /** NAT64 (RFC 6052): the last 32 bits are an IPv4 address, to which a gateway translates. */
-const nat64 = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
+const nat64Range = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
 
 /**
  * Parses an IP address into the one that a connection would really reach, undoing NAT64. Returns undefined if it is
  * invalid, or has a zone (as in fe80::1%eth0) and so is local to one link.
  */
-function parse(address: string): ipaddr.IPv4 | ipaddr.IPv6 | undefined {
+function parseReachedAddress(address: string): ipaddr.IPv4 | ipaddr.IPv6 | undefined {
   // Check with `isIP` first: ipaddr.js would also accept forms such as 0x7f.1, which Node's sockets treat as host
   // names.
   if (isIP(address) === 0 || address.includes("%")) return undefined;
   const parsed = ipaddr.parse(address);
-  const isTranslated = parsed instanceof ipaddr.IPv6 && parsed.match(nat64);
+  const isTranslated = parsed instanceof ipaddr.IPv6 && parsed.match(nat64Range);
   return isTranslated ? ipaddr.fromByteArray(parsed.toByteArray().slice(-4)) : parsed;
 }
 
 /** Whether an IP address can be reached from anywhere on the Internet. */
 export function isPublicAddress(address: string): boolean {
-  const parsed = parse(address);
+  const parsed = parseReachedAddress(address);
   if (parsed?.range() !== "unicast") return false;
-  return parsed instanceof ipaddr.IPv6 ? parsed.match(globalUnicast) : parsed.toString() !== azureHost;
+  return parsed instanceof ipaddr.IPv6
+    ? parsed.match(globalUnicastRange)
+    : parsed.toString() !== azureInternalAddress;
 }
 
 /**
@@ -61,7 +63,7 @@ const sitePrefixBits = 48;
  * Returns a check that allows public addresses, except this machine's own. `own` lists those as `address/bits`. If they
  * cannot be listed, no address is allowed.
  */
-export function allowsPublicAddresses(own: () => readonly string[] = machineAddresses): AllowsAddress {
+export function publicAddressCheck(own: () => readonly string[] = machineAddresses): AddressCheck {
   return (address) => {
     if (!isPublicAddress(address)) return false;
     try {
@@ -79,22 +81,22 @@ export function allowsPublicAddresses(own: () => readonly string[] = machineAddr
  */
 function isOwnOrSameNetwork(address: string, own: string): boolean {
   const [host = "", length] = own.split("/");
-  const [target, mine] = [parse(address), parse(host)];
+  const [target, mine] = [parseReachedAddress(address), parseReachedAddress(host)];
   if (target === undefined || mine?.kind() !== target.kind()) return false;
   const bits = Number(length);
   return target.match(mine, mine.kind() === "ipv4" ? 32 : bits >= sitePrefixBits ? bits : 128);
 }
 
 /** The address check for `--allow-private-webhooks`, which allows everything. */
-export const allowsAllAddresses: AllowsAddress = () => true;
+export const allowsAllAddresses: AddressCheck = () => true;
 
 /** Returns a URL's host in the form that sockets expect, which for an IPv6 address is without brackets. */
-export function hostOf({ hostname }: URL): string {
+export function socketHostOf({ hostname }: URL): string {
   return hostname.replace(/^\[(.*)\]$/, "$1");
 }
 
 /** Whether the URL's host is an IP address that is not allowed. Host names are checked later, when they are resolved. */
-export function namesRefusedAddress(url: URL, allows: AllowsAddress): boolean {
-  const host = hostOf(url);
+export function hostIsRefusedAddress(url: URL, allows: AddressCheck): boolean {
+  const host = socketHostOf(url);
   return isIP(host) !== 0 && !allows(host);
 }

@@ -6,11 +6,11 @@
 import { lookup as lookUpInDns } from "node:dns";
 import { connect, isIP, type LookupFunction, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { type AllowsAddress, hostOf, namesRefusedAddress } from "./address-guard.ts";
+import { type AddressCheck, hostIsRefusedAddress, socketHostOf } from "./address-guard.ts";
 import { webhookLimits } from "./limits.ts";
 
 export interface ConnectionOptions {
-  readonly allows: AllowsAddress;
+  readonly allows: AddressCheck;
   /** The function that resolves host names. Defaults to the operating system's resolver. */
   readonly lookup?: LookupFunction;
   /** The CA certificates to trust for TLS, instead of the default ones. */
@@ -51,11 +51,11 @@ export function openAllowedConnection(
   options: ConnectionOptions,
   opened: OnOpened,
 ): Socket | undefined {
-  if (namesRefusedAddress(url, options.allows)) {
+  if (hostIsRefusedAddress(url, options.allows)) {
     opened(new AddressNotAllowed());
     return undefined;
   }
-  const host = hostOf(url);
+  const host = socketHostOf(url);
   const isSecure = url.protocol === "https:";
   const port = Number(url.port || (isSecure ? 443 : 80));
   const socket = connect({

@@ -7,15 +7,15 @@ import { randomInt } from "node:crypto";
 import { overlapSeconds } from "../../../features/webhooks/overlap.ts";
 import { webhookSettings } from "../../../features/webhooks/settings.ts";
 import type { WebhookRow } from "../../../features/webhooks/tables.ts";
-import { currentSecret, urlCharactersMax, webhookRow } from "../../../features/webhooks/tables.ts";
-import { settingsOf } from "../../../lib/command-line/setting.ts";
+import { currentSecretPosition, urlCharactersMax, webhookRow } from "../../../features/webhooks/tables.ts";
+import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import { readCurrent } from "../../http/reads/read-services.ts";
+import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { reject } from "../../http/request/http-context.ts";
+import { rejectRequest } from "../../http/request/http-context.ts";
 import type { ChangeCounter } from "../../http/request/metrics.ts";
 import { describeValue, malformed } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
@@ -48,9 +48,9 @@ function renderWebhook({ id, url, at, delivered, failure, rotation }: WebhookRow
   return JSON.stringify({ id, url, secret, status, ...why, delivered, addedAt, overlapEndsAt });
 }
 
-const withSecret = {
+const webhookWithSecretView = {
   show: ({ webhook }: { readonly webhook: WebhookRow }, { idempotencyKeys }: ViewContext) =>
-    renderWebhook(webhook, webhookSecret(idempotencyKeys, currentSecret(webhook))),
+    renderWebhook(webhook, webhookSecret(idempotencyKeys, currentSecretPosition(webhook))),
 };
 
 const webhookFields = {
@@ -68,7 +68,7 @@ const overlapEndsAt = describe("Until then, deliveries are also signed with the 
 const webhookReply = namedSchema("Webhook", reply(webhookFields, { ...failureFields, overlapEndsAt }));
 
 /** Validates a webhook's URL, and normalises it according to the URL standard. */
-const address = field(
+const webhookUrlField = field(
   {
     type: "string",
     description: "An address that begins with http:// or https://.",
@@ -88,7 +88,7 @@ const address = field(
   },
 );
 
-const idInPath: PathParameter<Position> = {
+const webhookIdParameter: PathParameter<Position> = {
   schema: string,
   read: (given) =>
     allDigits.test(given) && Number.isSafeInteger(Number(given))
@@ -96,25 +96,25 @@ const idInPath: PathParameter<Position> = {
       : malformed(`a webhook's id must be an integer; got ${describeValue(given)}`),
 };
 
-const privateAddress = malformed(
+const privateAddressProblem = malformed(
   "url points to this machine or to a private network, which webhooks may not reach by default. To allow that, start the market with --allow-private-webhooks.",
 );
 
-const allowsPrivate = ({ config }: RouteContext): boolean =>
-  settingsOf(webhookSettings, config).allowsPrivateWebhooks;
+const allowsPrivateAddresses = ({ config }: RouteContext): boolean =>
+  readSettingValues(webhookSettings, config).allowsPrivateWebhooks;
 
 function addWebhook(call: Call<undefined, unknown, { readonly url: URL }>): void {
   const { url } = call.body;
   const add = (): void => submit(call, { kind: "add-webhook", url: url.href });
-  if (allowsPrivate(call.context)) return add();
+  if (allowsPrivateAddresses(call.context)) return add();
   // Loaded on demand, because most markets have no webhooks.
   return void import("./address-guard.ts")
-    .then((guard) => guard.namesRefusedAddress(url, guard.allowsPublicAddresses()))
+    .then((guard) => guard.hostIsRefusedAddress(url, guard.publicAddressCheck()))
     .catch(() => true)
-    .then((isRefused) => (isRefused ? reject(call.http, privateAddress) : add()));
+    .then((isRefused) => (isRefused ? rejectRequest(call.http, privateAddressProblem) : add()));
 }
 
-const counter: ChangeCounter = {
+const webhookChangeCounter: ChangeCounter = {
   name: "bazaar_webhook_changes_total",
   help: "Answered requests to add, remove or resume webhooks by outcome.",
 };
@@ -123,14 +123,14 @@ const webhookChangeOptions = (kind: "remove-webhook" | "resume-webhook", summary
   ({
     summary,
     allow: allowOperators(),
-    parameter: idInPath,
+    parameter: webhookIdParameter,
     body: noBody,
     reply: data(webhookReply),
-    changes: { commands: [kind], counter },
+    changes: { commands: [kind], counter: webhookChangeCounter },
     handle: (call: Call<Position>) => submit(call, { kind, webhook: call.parameter }),
   }) as const;
 
-const header = (name: string, description: string) => ({
+const requiredHeader = (name: string, description: string) => ({
   name,
   in: "header",
   required: true,
@@ -138,13 +138,13 @@ const header = (name: string, description: string) => ({
   schema: string,
 });
 
-const delivery = {
+const deliveryOperation = {
   operationId: "receiveChange",
   summary: "One change of the market, in the order of the feed. A change may arrive more than once.",
   parameters: [
-    header("webhook-id", "The change's id, the same in every attempt."),
-    header("webhook-timestamp", "The time of this attempt, in Unix seconds."),
-    header("webhook-signature", "As Standard Webhooks defines it."),
+    requiredHeader("webhook-id", "The change's id, the same in every attempt."),
+    requiredHeader("webhook-timestamp", "The time of this attempt, in Unix seconds."),
+    requiredHeader("webhook-signature", "As Standard Webhooks defines it."),
   ],
   requestBody: {
     required: true,
@@ -161,7 +161,7 @@ export const api = featureApi({
     new WebhookDeliveries({
       frontend: context.config.id,
       ...{ replicas: context.replicas, renderer: context.renderer, now: context.now, emit: context.emit },
-      allowsPrivate: allowsPrivate(context),
+      allowsPrivate: allowsPrivateAddresses(context),
       secretOf: (webhook) => webhookSecret(context.idempotencyKeys, webhook),
       random: seededRandom(randomInt(2 ** 47)),
       wallClock: () => Date.now(),
@@ -174,7 +174,7 @@ export const api = featureApi({
       query: {},
       reply: data(array(webhookReply)),
       handle: ({ context, http }) =>
-        readCurrent(
+        serveLinearizableQuery(
           context,
           http,
           { kind: "webhooks" },
@@ -186,9 +186,9 @@ export const api = featureApi({
       summary:
         "Add a webhook: a URL that gets every further change by POST, signed as Standard Webhooks says. Only this reply contains the secret.",
       allow: allowOperators(),
-      body: object("a webhook", { url: address }),
+      body: object("a webhook", { url: webhookUrlField }),
       reply: data(reply({ ...webhookFields, secret: string })),
-      changes: { commands: ["add-webhook"], counter },
+      changes: { commands: ["add-webhook"], counter: webhookChangeCounter },
       handle: addWebhook,
     }),
     route("DELETE /webhooks/:id", webhookChangeOptions("remove-webhook", "Remove a webhook.")),
@@ -203,12 +203,12 @@ export const api = featureApi({
       summary:
         "Give a webhook a new secret, which only this reply contains. During the overlap, deliveries are signed with the previous secret too.",
       allow: allowOperators(),
-      parameter: idInPath,
+      parameter: webhookIdParameter,
       body: object("a rotation", {
         overlapSeconds: optional(describe("Default: a day.", integerIn(0, overlapSeconds.max))),
       }),
       reply: data(reply({ ...webhookFields, secret: string, overlapEndsAt }, failureFields)),
-      changes: { commands: ["rotate-webhook"], counter },
+      changes: { commands: ["rotate-webhook"], counter: webhookChangeCounter },
       handle: (call) =>
         submit(call, {
           kind: "rotate-webhook",
@@ -218,8 +218,8 @@ export const api = featureApi({
     }),
   ],
   replies: {
-    "webhook-added": withSecret,
-    "webhook-rotated": withSecret,
+    "webhook-added": webhookWithSecretView,
+    "webhook-rotated": webhookWithSecretView,
     "webhook-changed": { show: ({ webhook }) => renderWebhook(webhook) },
   },
   refusals: {
@@ -250,5 +250,5 @@ export const api = featureApi({
       help: "Webhooks to which nothing is delivered until they are resumed.",
     },
   },
-  sends: { change: { post: delivery } },
+  sends: { change: { post: deliveryOperation } },
 });

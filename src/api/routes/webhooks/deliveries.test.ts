@@ -7,7 +7,7 @@ import { createRenderer } from "../../../market/changes/renderer.ts";
 import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
 import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
-import type { OnAnswer } from "../../http/services/replica-client.ts";
+import type { QueryCallback } from "../../http/services/replica-client.ts";
 import { Deliveries, type DeliveriesHost } from "./deliveries.ts";
 
 test("while a market is idle, webhook delivery polls for changes only every few seconds, and polls at once when there is a change", async (t) => {
@@ -19,7 +19,7 @@ test("while a market is idle, webhook delivery polls for changes only every few 
     encodeCommand({ kind: "add-webhook", id, url: "http://127.0.0.1/" }),
   ]);
   const sent: string[] = [];
-  const answer = (query: Query, onAnswer: OnAnswer): void => {
+  const answer = (query: Query, onAnswer: QueryCallback): void => {
     sent.push(query.kind);
     onAnswer({ kind: "rows", correlationId: 0, position: market.position, ...market.rows(query) }, false);
   };

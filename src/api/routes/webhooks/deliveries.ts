@@ -8,7 +8,7 @@
 import { encodeCommand } from "../../../app/schema.ts";
 import type { WebhookReport } from "../../../features/webhooks/reports.ts";
 import type { WebhookRow } from "../../../features/webhooks/tables.ts";
-import { currentSecret, webhookRow } from "../../../features/webhooks/tables.ts";
+import { currentSecretPosition, webhookRow } from "../../../features/webhooks/tables.ts";
 import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
@@ -20,10 +20,10 @@ import { tryReadReply, tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt } from "../../http/reads/read-services.ts";
 import type { ReadResult, ReplicaClient } from "../../http/services/replica-client.ts";
 import type { ConnectionOptions } from "./allowed-connection.ts";
-import { type Attempts, Delivery, type Message } from "./delivery.ts";
+import { type AttemptCounts, Delivery, type WebhookMessage } from "./delivery.ts";
 import { webhookLimits } from "./limits.ts";
-import { type Attempt, Receiver } from "./receiver.ts";
-import { sign, signingSecrets } from "./signature.ts";
+import { type AttemptResult, Receiver } from "./receiver.ts";
+import { signDelivery, signingSecretPositions } from "./signature.ts";
 
 export interface DeliveriesHost {
   /** This front-end's number. */
@@ -48,7 +48,7 @@ interface RunningDelivery {
   readonly delivery: Delivery;
   readonly receiver: Receiver;
   /** The counts of delivery attempts as of the last report to the market. */
-  reported: Attempts;
+  reported: AttemptCounts;
   /** The webhook's stored row. Of all the versions read so far, this is the one with the newest secret. */
   row: WebhookRow;
 }
@@ -57,7 +57,7 @@ const emptyReport = { accepted: false, isFinal: false, releases: false } as cons
 
 export class Deliveries {
   readonly #host: DeliveriesHost;
-  readonly #running = new Map<Position, RunningDelivery>();
+  readonly #runningDeliveries = new Map<Position, RunningDelivery>();
   #nextRoundMs = 0;
   #nextRenewalMs = 0;
   #wakeUp: PromiseWithResolvers<void> | undefined;
@@ -67,9 +67,9 @@ export class Deliveries {
    * The position at which this front-end's last progress report was applied. Webhooks are never read from an earlier
    * state.
    */
-  #reportedAt = position(0);
-  #failed = 0;
-  readonly #finished = { delivered: 0, failed: 0 };
+  #lastReportPosition = position(0);
+  #failedWebhookCount = 0;
+  readonly #endedDeliveryCounts = { delivered: 0, failed: 0 };
 
   constructor(host: DeliveriesHost) {
     this.#host = host;
@@ -79,13 +79,13 @@ export class Deliveries {
     if (!this.#host.replicas.isWorkIdle) this.#wakeDeliveries();
     if (this.#inRound || this.#stopped || nowMs < this.#nextRoundMs) return;
     if (nowMs < this.#nextRenewalMs && this.#isIdle) return;
-    if (!this.#host.replicas.hasWork && this.#running.size === 0) {
-      this.#failed = 0;
+    if (!this.#host.replicas.hasWork && this.#runningDeliveries.size === 0) {
+      this.#failedWebhookCount = 0;
       return;
     }
     this.#inRound = true;
     this.#nextRoundMs = nowMs + webhookLimits.roundMs;
-    void this.#round().finally(() => {
+    void this.#claimAndReport().finally(() => {
       this.#inRound = false;
     });
   }
@@ -93,7 +93,9 @@ export class Deliveries {
   get #isIdle(): boolean {
     return (
       this.#host.replicas.isWorkIdle &&
-      ![...this.#running.values()].some(({ delivery, reported }) => delivery.hasNews(reported))
+      ![...this.#runningDeliveries.values()].some(({ delivery, reported }) =>
+        delivery.hasUnreportedAttempts(reported),
+      )
     );
   }
 
@@ -103,25 +105,25 @@ export class Deliveries {
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
-    const reports = Array.from(this.#running.values(), ({ delivery, reported }) =>
-      delivery.report(reported, true),
+    const reports = Array.from(this.#runningDeliveries.values(), ({ delivery, reported }) =>
+      delivery.buildReport(reported, true),
     );
-    for (const webhook of this.#running.keys()) this.#end(webhook);
-    void this.#submit(reports);
+    for (const webhook of this.#runningDeliveries.keys()) this.#endDelivery(webhook);
+    void this.#submitReports(reports);
   }
 
   samples(): readonly FeatureSample[] {
-    const counts = { ...this.#finished };
+    const counts = { ...this.#endedDeliveryCounts };
     const lags: FeatureSample[] = [];
-    for (const [webhook, { delivery }] of this.#running) {
-      counts.delivered += delivery.counts.delivered;
-      counts.failed += delivery.counts.failed;
+    for (const [webhook, { delivery }] of this.#runningDeliveries) {
+      counts.delivered += delivery.attemptCounts.delivered;
+      counts.failed += delivery.attemptCounts.failed;
       const labels = { webhook: String(webhook) };
       lags.push({ name: "bazaar_webhook_lag_seconds", labels, value: delivery.lagMs / 1_000 });
     }
     return [
       ...lags,
-      { name: "bazaar_webhooks_failed", value: this.#failed },
+      { name: "bazaar_webhooks_failed", value: this.#failedWebhookCount },
       ...Object.entries(counts).map(([outcome, value]) => {
         return { name: "bazaar_webhook_attempts_total", labels: { outcome }, value };
       }),
@@ -137,7 +139,7 @@ export class Deliveries {
    * Returns a function that reads the next page of changes. In an idle market, once it has caught up, it first waits
    * for a new change or for this class's next periodic check.
    */
-  #pageReader(): (after: Position) => Promise<ChangePage | undefined> {
+  #createPageReader(): (after: Position) => Promise<ChangePage | undefined> {
     let hasCaughtUp = false;
     return async (after) => {
       if (hasCaughtUp && this.#host.replicas.isWorkIdle) {
@@ -154,31 +156,31 @@ export class Deliveries {
     };
   }
 
-  async #round(): Promise<void> {
+  async #claimAndReport(): Promise<void> {
     this.#wakeDeliveries();
     const webhooks = await this.#readWebhooks();
     if (webhooks === undefined || this.#stopped) return;
-    this.#failed = webhooks.filter(({ failure }) => failure?.isFinal).length;
-    this.#endOthers(webhooks);
+    this.#failedWebhookCount = webhooks.filter(({ failure }) => failure?.isFinal).length;
+    this.#endObsoleteDeliveries(webhooks);
     const claims: WebhookReport[] = [];
     for (const row of webhooks) {
-      const running = this.#running.get(row.id);
+      const running = this.#runningDeliveries.get(row.id);
       if (running !== undefined) {
         retryIfResumed(running, row);
         // Keep only a newer secret: a read from a lagging replica must not bring back one that was rotated out.
-        if (currentSecret(row) > currentSecret(running.row)) running.row = row;
+        if (currentSecretPosition(row) > currentSecretPosition(running.row)) running.row = row;
       } else if (row.failure?.isFinal === true) continue;
       else if (row.claim === undefined)
         claims.push({ webhook: row.id, delivered: row.delivered, ...emptyReport });
       // This also resumes deliveries after a restart, because a restarted process keeps its claims.
-      else if (row.claim.frontend === this.#host.frontend) this.#begin(row);
+      else if (row.claim.frontend === this.#host.frontend) this.#startDelivery(row);
     }
-    await this.#report(claims);
+    await this.#reportProgress(claims);
   }
 
   /** Ends deliveries to webhooks that were removed, have failed, or belong to another front-end. */
-  #endOthers(webhooks: readonly WebhookRow[]): void {
-    for (const [webhook, { delivery }] of this.#running) {
+  #endObsoleteDeliveries(webhooks: readonly WebhookRow[]): void {
+    for (const [webhook, { delivery }] of this.#runningDeliveries) {
       const row = webhooks.find(({ id }) => id === webhook);
       if (row?.failure?.isFinal === true) {
         const { error } = row.failure;
@@ -186,7 +188,7 @@ export class Deliveries {
       } else if (row !== undefined && (row.claim?.frontend ?? this.#host.frontend) === this.#host.frontend)
         continue;
       delivery.stop();
-      this.#end(webhook);
+      this.#endDelivery(webhook);
     }
   }
 
@@ -194,36 +196,40 @@ export class Deliveries {
    * Reports delivery progress to the market, claims new webhooks, and periodically renews the claims on this
    * front-end's own.
    */
-  async #report(claims: readonly WebhookReport[]): Promise<void> {
+  async #reportProgress(claims: readonly WebhookReport[]): Promise<void> {
     const nowMs = this.#host.now();
     const renews = nowMs >= this.#nextRenewalMs;
-    const sent = Array.from(this.#running.values())
-      .filter(({ delivery, reported }) => renews || delivery.hasNews(reported))
+    const sent = Array.from(this.#runningDeliveries.values())
+      .filter(({ delivery, reported }) => renews || delivery.hasUnreportedAttempts(reported))
       .map((running) => {
         const { delivery, reported } = running;
-        return { running, attempts: { ...delivery.counts }, report: delivery.report(reported, false) };
+        return {
+          running,
+          attempts: { ...delivery.attemptCounts },
+          report: delivery.buildReport(reported, false),
+        };
       });
     const reports = [...claims, ...sent.map(({ report }) => report)];
-    if (reports.length > 0 && !(await this.#submit(reports))) return;
+    if (reports.length > 0 && !(await this.#submitReports(reports))) return;
     for (const { running, attempts, report } of sent) {
       running.reported = attempts;
       // The delivery has given up for good, so remove it. If the webhook is resumed, a new delivery is started.
-      if (report.isFinal) this.#fail(running.delivery);
+      if (report.isFinal) this.#endFailedDelivery(running.delivery);
     }
     if (renews) this.#nextRenewalMs = nowMs + webhookLimits.renewMs;
     if (claims.length > 0) [this.#nextRoundMs, this.#nextRenewalMs] = [nowMs, nowMs];
   }
 
   /** Ends a delivery whose receiver wants no more changes, after the market has recorded that. */
-  #fail({ webhook, error = "" }: Delivery): void {
-    if (!this.#running.has(webhook)) return;
-    this.#failed++;
+  #endFailedDelivery({ webhook, error = "" }: Delivery): void {
+    if (!this.#runningDeliveries.has(webhook)) return;
+    this.#failedWebhookCount++;
     this.#host.emit({ kind: "webhook-failed", webhook, error });
-    this.#end(webhook);
+    this.#endDelivery(webhook);
   }
 
   /** Submits progress reports as one command. Resolves to whether the market has applied it. */
-  #submit(reports: readonly WebhookReport[]): Promise<boolean> {
+  #submitReports(reports: readonly WebhookReport[]): Promise<boolean> {
     const { replicas, frontend, now } = this.#host;
     const nowMs = now();
     if (reports.length === 0 || replicas.admission(nowMs, 1) !== "open") return Promise.resolve(false);
@@ -231,7 +237,7 @@ export class Deliveries {
     return new Promise((resolve) => {
       replicas.submit(nowMs, command, ({ outcome }) => {
         const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
-        if (reply !== undefined) this.#reportedAt = reply.position;
+        if (reply !== undefined) this.#lastReportPosition = reply.position;
         resolve(reply !== undefined);
       });
     });
@@ -241,54 +247,58 @@ export class Deliveries {
     const { replicas, now } = this.#host;
     const deadlineMs = now() + orderTimes.readDeadlineMs;
     return new Promise((resolve) => {
-      replicas.ask({ kind: "webhooks" }, freshnessAt(this.#reportedAt), "replica", deadlineMs, (found) =>
-        resolve(found.kind === "rows" ? tryReadRows(found.rows, webhookRow) : undefined),
+      replicas.ask(
+        { kind: "webhooks" },
+        freshnessAt(this.#lastReportPosition),
+        "replica",
+        deadlineMs,
+        (found) => resolve(found.kind === "rows" ? tryReadRows(found.rows, webhookRow) : undefined),
       );
     });
   }
 
-  #begin(row: WebhookRow): void {
+  #startDelivery(row: WebhookRow): void {
     const { renderer, connections, secretOf, emit, random, now, wallClock } = this.#host;
     const webhook = row.id;
     const receiver = new Receiver(row.url, connections);
-    const post = ({ id, body }: Message): Promise<Attempt> => {
+    const post = ({ id, body }: WebhookMessage): Promise<AttemptResult> => {
       const at = wallClock();
       const timestamp = Math.floor(at / 1_000);
-      const secrets = signingSecrets(running.row, at).map(secretOf);
+      const secrets = signingSecretPositions(running.row, at).map(secretOf);
       return receiver.post(body, {
         "content-type": "application/json",
         "user-agent": "Bazaar",
         "webhook-id": id,
         "webhook-timestamp": String(timestamp),
-        "webhook-signature": secrets.map((secret) => sign(secret, id, timestamp, body)).join(" "),
+        "webhook-signature": secrets.map((secret) => signDelivery(secret, id, timestamp, body)).join(" "),
       });
     };
     const delivery = new Delivery(row, {
       ...{ renderer, post, random, now, wallClock },
-      readPage: this.#pageReader(),
+      readPage: this.#createPageReader(),
       readLatest: (after) => this.#readLatest(after),
       onFailing: (error) => emit({ kind: "webhook-failing", webhook, error }),
       onRecovered: () => emit({ kind: "webhook-recovered", webhook }),
     });
-    const running: RunningDelivery = { delivery, receiver, reported: { ...delivery.counts }, row };
-    this.#running.set(webhook, running);
+    const running: RunningDelivery = { delivery, receiver, reported: { ...delivery.attemptCounts }, row };
+    this.#runningDeliveries.set(webhook, running);
     delivery.run().catch((error: unknown) => {
-      if (this.#running.get(webhook)?.delivery !== delivery) return;
+      if (this.#runningDeliveries.get(webhook)?.delivery !== delivery) return;
       // The webhook stays assigned to this front-end, so the next periodic check restarts its delivery.
-      delivery.counts.failed++;
+      delivery.attemptCounts.failed++;
       emit({ kind: "webhook-failing", webhook, error: `unexpected error: ${String(error)}` });
-      this.#end(webhook);
+      this.#endDelivery(webhook);
     });
   }
 
-  #end(webhook: Position): void {
-    const running = this.#running.get(webhook);
+  #endDelivery(webhook: Position): void {
+    const running = this.#runningDeliveries.get(webhook);
     if (running === undefined) return;
-    this.#running.delete(webhook);
+    this.#runningDeliveries.delete(webhook);
     running.delivery.stop();
     running.receiver.close();
-    this.#finished.delivered += running.delivery.counts.delivered;
-    this.#finished.failed += running.delivery.counts.failed;
+    this.#endedDeliveryCounts.delivered += running.delivery.attemptCounts.delivered;
+    this.#endedDeliveryCounts.failed += running.delivery.attemptCounts.failed;
   }
 
   async #readLatest(after: Position): Promise<ChangePage | undefined> {
@@ -318,6 +328,6 @@ export class Deliveries {
 
 /** Retries a failing delivery immediately if an operator has resumed its webhook, which clears the stored failure. */
 function retryIfResumed({ delivery, reported }: RunningDelivery, { failure }: WebhookRow): void {
-  if (delivery.error !== undefined && !delivery.hasNews(reported) && failure === undefined)
+  if (delivery.error !== undefined && !delivery.hasUnreportedAttempts(reported) && failure === undefined)
     delivery.retryNow();
 }

@@ -13,16 +13,16 @@ import { createRenderer } from "../../../market/changes/renderer.ts";
 import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
 import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { renderChanges } from "../../http/pages/render-change-page.ts";
-import { Delivery, type DeliveryHost, type Message } from "./delivery.ts";
-import type { Attempt } from "./receiver.ts";
+import { Delivery, type DeliveryHost, type WebhookMessage } from "./delivery.ts";
+import type { AttemptResult } from "./receiver.ts";
 
 const renderer = createRenderer("USD");
-const failed: Attempt = { kind: "failed", error: "status 500", isGone: false, retryAfterMs: 0 };
+const failedAttempt: AttemptResult = { kind: "failed", error: "status 500", isGone: false, retryAfterMs: 0 };
 const noAttempts = { delivered: 0, failed: 0 };
-const everything = { kind: "changes", limit: 1_000, withinMs: 0 } as const;
+const allChangesQuery = { kind: "changes", limit: 1_000, withinMs: 0 } as const;
 
 /** Builds a market with 20 holds and orders, in which some commands cause several changes at the same position. */
-function tradedMarket(): FakeMarket {
+function marketWithOrders(): FakeMarket {
   const market = new FakeMarket(stocks);
   const id = (sequence: number) => ({ kind: "session", session: sessionId(2), sequence }) as const;
   const lines = [{ item: { kind: "id", id: itemId(1) }, quantity: 1 }] as const;
@@ -42,12 +42,12 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
   const received: string[] = [];
   const running = new Set<Delivery>();
   let committed = position(0);
-  const post = async ({ id }: Message): Promise<Attempt> => {
+  const post = async ({ id }: WebhookMessage): Promise<AttemptResult> => {
     for (let turns = integerBetween(random, 0, 3); turns > 0; turns--) await setImmediate();
-    if (random() < 0.1) return failed;
+    if (random() < 0.1) return failedAttempt;
     received.push(id);
     // Sometimes the receiver gets the change, but its reply is lost.
-    return random() < 0.1 ? failed : { kind: "delivered" };
+    return random() < 0.1 ? failedAttempt : { kind: "delivered" };
   };
   const begin = (): void => {
     const row = { id: position(1), url: "", at: 0, delivered: committed };
@@ -55,7 +55,7 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
       ...{ renderer, post, random, now: () => 0, wallClock: () => 0 },
       readPage: async (after) => {
         const limit = integerBetween(random, 1, 5);
-        const { rows, next = 0 } = market.rows({ ...everything, after, limit });
+        const { rows, next = 0 } = market.rows({ ...allChangesQuery, after, limit });
         return { rows, next: position(next) };
       },
       readLatest: () => assert.fail("no change names a customer"),
@@ -70,7 +70,7 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
     if (running.size === 0 || (running.size < 3 && random() < 0.02)) begin();
     for (const delivery of running) {
       if (random() < 0.05)
-        committed = position(Math.max(committed, delivery.report(noAttempts, false).delivered));
+        committed = position(Math.max(committed, delivery.buildReport(noAttempts, false).delivered));
       if (random() > 0.02) continue;
       // The delivery is killed without a final report. Its request in flight may still arrive.
       delivery.stop();
@@ -83,8 +83,8 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
 }
 
 test("despite failures and failovers, a webhook's receiver gets all changes in order and without gaps, though some twice", async (t) => {
-  const market = tradedMarket();
-  const { rows } = market.rows({ ...everything, after: 0 });
+  const market = marketWithOrders();
+  const { rows } = market.rows({ ...allChangesQuery, after: 0 });
   const expected = Array.from(renderChanges(renderer, rows), ({ id }) => id);
   assert.ok(expected.length > 60);
   // Make the pauses between retries end at once.
@@ -99,13 +99,17 @@ test("despite failures and failovers, a webhook's receiver gets all changes in o
 });
 
 /** Creates a delivery of all the market's changes from the beginning, which reads them in pages of five rows. */
-function deliveryOf(market: FakeMarket, host: Pick<DeliveryHost, "post" | "wallClock">, onRead = () => {}) {
+function createDelivery(
+  market: FakeMarket,
+  host: Pick<DeliveryHost, "post" | "wallClock">,
+  onRead = () => {},
+) {
   const row = { id: position(1), url: "", at: 0, delivered: position(0) };
   return new Delivery(row, {
     ...{ renderer, random: seededRandom(1), now: () => 0, ...host },
     readPage: async (after) => {
       onRead();
-      const { rows, next = 0 } = market.rows({ ...everything, after, limit: 5 });
+      const { rows, next = 0 } = market.rows({ ...allChangesQuery, after, limit: 5 });
       return { rows, next: position(next) };
     },
     readLatest: () => assert.fail("no change names a customer"),
@@ -116,13 +120,13 @@ function deliveryOf(market: FakeMarket, host: Pick<DeliveryHost, "post" | "wallC
 
 test("a failed delivery attempt is reported to the market only once, so that a later report cannot undo an operator's resume", async () => {
   let posts = 0;
-  const post = async (): Promise<Attempt> => (++posts === 1 ? { kind: "delivered" } : failed);
-  const delivery = deliveryOf(tradedMarket(), { post, wallClock: () => 0 });
+  const post = async (): Promise<AttemptResult> => (++posts === 1 ? { kind: "delivered" } : failedAttempt);
+  const delivery = createDelivery(marketWithOrders(), { post, wallClock: () => 0 });
   const ended = delivery.run();
-  while (delivery.counts.failed === 0) await setImmediate();
-  const first = delivery.report(noAttempts, false);
+  while (delivery.attemptCounts.failed === 0) await setImmediate();
+  const first = delivery.buildReport(noAttempts, false);
   assert.deepEqual([first.accepted, first.error], [true, "status 500"]);
-  const next = delivery.report({ ...delivery.counts }, false);
+  const next = delivery.buildReport({ ...delivery.attemptCounts }, false);
   assert.deepEqual([next.accepted, next.error], [false, undefined]);
   delivery.stop();
   await ended;
@@ -130,11 +134,11 @@ test("a failed delivery attempt is reported to the market only once, so that a l
 
 test("a webhook's lag metric stays above zero between pages of changes, and drops to zero when all are delivered", async () => {
   const lags: number[] = [];
-  const post = async (): Promise<Attempt> => ({ kind: "delivered" });
+  const post = async (): Promise<AttemptResult> => ({ kind: "delivered" });
   const host = { post, wallClock: () => Number.MAX_SAFE_INTEGER };
-  const delivery = deliveryOf(tradedMarket(), host, () => lags.push(delivery.lagMs));
+  const delivery = createDelivery(marketWithOrders(), host, () => lags.push(delivery.lagMs));
   const ended = delivery.run();
-  while (delivery.counts.delivered === 0 || delivery.lagMs > 0) await setImmediate();
+  while (delivery.attemptCounts.delivered === 0 || delivery.lagMs > 0) await setImmediate();
   delivery.stop();
   await ended;
   const [first, ...later] = lags;

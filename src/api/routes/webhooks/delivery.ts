@@ -12,15 +12,15 @@ import type { WebhookRow } from "../../../features/webhooks/tables.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
-import { personalRow } from "../../../market/changes/erased-rows.ts";
+import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { type ChangePage, type RenderedChange, renderChanges } from "../../http/pages/render-change-page.ts";
-import { changeLimits } from "../../http/request/limits.ts";
+import { changeFeedLimits } from "../../http/request/limits.ts";
 import { webhookLimits } from "./limits.ts";
-import type { Attempt } from "./receiver.ts";
+import type { AttemptResult } from "./receiver.ts";
 import { retryPauseMs } from "./retry-pause.ts";
 
-export interface Message {
+export interface WebhookMessage {
   /** The change's id, the same in all attempts. */
   readonly id: string;
   readonly body: string;
@@ -32,7 +32,7 @@ export interface DeliveryHost {
   readPage(after: Position): Promise<ChangePage | undefined>;
   /** Like `readPage`, but linearizable: it reads a state that includes every change acknowledged before the call. */
   readLatest(after: Position): Promise<ChangePage | undefined>;
-  post(message: Message): Promise<Attempt>;
+  post(message: WebhookMessage): Promise<AttemptResult>;
   /** Called when deliveries start to fail, but not again for the failed retries. */
   onFailing(error: string): void;
   onRecovered(): void;
@@ -44,12 +44,12 @@ export interface DeliveryHost {
 }
 
 /** How many delivery attempts have succeeded, and how many have failed. */
-export interface Attempts {
+export interface AttemptCounts {
   readonly delivered: number;
   readonly failed: number;
 }
 
-interface Failure {
+interface DeliveryFailure {
   readonly error: string;
   readonly isGone: boolean;
 }
@@ -57,25 +57,25 @@ interface Failure {
 export class Delivery {
   readonly webhook: Position;
   /** How many attempts of this delivery have succeeded, and how many have failed. */
-  readonly counts = { delivered: 0, failed: 0 };
+  readonly attemptCounts = { delivered: 0, failed: 0 };
   readonly #host: DeliveryHost;
-  #delivered: Position;
-  #failure: Failure | undefined;
+  #deliveredPosition: Position;
+  #failure: DeliveryFailure | undefined;
   #failingSinceMs: number | undefined;
   /** The time of the change that is being delivered, in Unix milliseconds. */
-  #currentAt: number | undefined;
+  #currentChangeAt: number | undefined;
   /**
    * The changes from the last `readLatest`, keyed by id, and the time after which they must be read again before
    * sending.
    */
-  #fresh = { untilMs: 0, changes: new Map<string, RenderedChange>() };
+  #recentlyRead = { untilMs: 0, changes: new Map<string, RenderedChange>() };
   #stopped = false;
   #endPause: (() => void) | undefined;
 
   constructor({ id, delivered, failure }: WebhookRow, host: DeliveryHost) {
     this.webhook = id;
     this.#host = host;
-    this.#delivered = delivered;
+    this.#deliveredPosition = delivered;
     if (failure !== undefined) this.#failingSinceMs = host.now() - Math.max(0, host.wallClock() - failure.at);
   }
 
@@ -88,22 +88,30 @@ export class Delivery {
    * none.
    */
   get lagMs(): number {
-    return this.#currentAt === undefined ? 0 : Math.max(0, this.#host.wallClock() - this.#currentAt);
+    return this.#currentChangeAt === undefined
+      ? 0
+      : Math.max(0, this.#host.wallClock() - this.#currentChangeAt);
   }
 
   /** Whether any attempts were made since the last report, whose counts are given. */
-  hasNews({ delivered, failed }: Attempts): boolean {
-    return this.counts.delivered !== delivered || this.counts.failed !== failed;
+  hasUnreportedAttempts({ delivered, failed }: AttemptCounts): boolean {
+    return this.attemptCounts.delivered !== delivered || this.attemptCounts.failed !== failed;
   }
 
   /**
    * Builds the progress report for the market. It has a failure only if that is new since the `last` report, because
    * repeating an old failure would undo an operator's resume.
    */
-  report(last: Attempts, releases: boolean): WebhookReport {
-    const accepted = this.counts.delivered > last.delivered;
-    const common = { webhook: this.webhook, delivered: this.#delivered, accepted, isFinal: false, releases };
-    if (this.#failure === undefined || this.counts.failed === last.failed) return common;
+  buildReport(last: AttemptCounts, releases: boolean): WebhookReport {
+    const accepted = this.attemptCounts.delivered > last.delivered;
+    const common = {
+      webhook: this.webhook,
+      delivered: this.#deliveredPosition,
+      accepted,
+      isFinal: false,
+      releases,
+    };
+    if (this.#failure === undefined || this.attemptCounts.failed === last.failed) return common;
     const { error, isGone } = this.#failure;
     return { ...common, error, isFinal: isGone };
   }
@@ -111,7 +119,7 @@ export class Delivery {
   /** Resolves when the delivery is stopped, or the receiver wants no more changes. */
   async run(): Promise<void> {
     while (!this.#stopped) {
-      const page = await this.#host.readPage(this.#delivered);
+      const page = await this.#host.readPage(this.#deliveredPosition);
       if (page === undefined || !(await this.#deliverPage(page))) await this.#pause(webhookLimits.idleMs);
     }
   }
@@ -135,9 +143,9 @@ export class Delivery {
         const { row } = rendered;
         // A position can have several changes. Once the next position begins, all changes of the previous one are
         // delivered.
-        if (last !== undefined && row.position !== last) this.#delivered = last;
+        if (last !== undefined && row.position !== last) this.#deliveredPosition = last;
         last = row.position;
-        this.#currentAt = row.at;
+        this.#currentChangeAt = row.at;
         await this.#deliver(rendered);
         if (this.#stopped) return true;
       }
@@ -147,8 +155,8 @@ export class Delivery {
       throw error;
     }
     // Reset the lag only after an empty page. A page with changes may be followed by more that are about as old.
-    if (last === undefined) this.#currentAt = undefined;
-    this.#delivered = next;
+    if (last === undefined) this.#currentChangeAt = undefined;
+    this.#deliveredPosition = next;
     return last !== undefined;
   }
 
@@ -156,21 +164,21 @@ export class Delivery {
   async #deliver(rendered: RenderedChange): Promise<void> {
     const { post, now, random, onFailing, onRecovered } = this.#host;
     while (!this.#stopped) {
-      const latest = namesCustomer(rendered) ? await this.#readAgain(rendered) : rendered;
+      const latest = namesCustomer(rendered) ? await this.#rereadChange(rendered) : rendered;
       if (latest === undefined || this.#stopped) {
         await this.#pause(webhookLimits.idleMs);
         continue;
       }
-      const attempt = await post(messageOf(latest));
+      const attempt = await post(toWebhookMessage(latest));
       if (attempt.kind === "delivered") {
-        this.counts.delivered++;
+        this.attemptCounts.delivered++;
         if (this.#failure !== undefined) onRecovered();
         this.#failure = undefined;
         this.#failingSinceMs = undefined;
         return;
       }
       if (this.#stopped) return;
-      this.counts.failed++;
+      this.attemptCounts.failed++;
       const { error, isGone, retryAfterMs } = attempt;
       if (this.#failure === undefined) onFailing(error);
       this.#failure = { error, isGone };
@@ -181,15 +189,15 @@ export class Delivery {
   }
 
   /** Rereads a change, because its customer may have been erased. Undefined if no replica answers. */
-  async #readAgain({ id, row }: RenderedChange): Promise<RenderedChange | undefined> {
+  async #rereadChange({ id, row }: RenderedChange): Promise<RenderedChange | undefined> {
     const { readLatest, renderer, now } = this.#host;
-    if (now() >= this.#fresh.untilMs || !this.#fresh.changes.has(id)) {
-      const untilMs = now() + changeLimits.freshMs;
+    if (now() >= this.#recentlyRead.untilMs || !this.#recentlyRead.changes.has(id)) {
+      const untilMs = now() + changeFeedLimits.freshMs;
       const page = await readLatest(position(row.position - 1));
       const changes = page === undefined ? [] : [...renderChanges(renderer, page.rows)];
-      this.#fresh = { untilMs, changes: new Map(changes.map((change) => [change.id, change])) };
+      this.#recentlyRead = { untilMs, changes: new Map(changes.map((change) => [change.id, change])) };
     }
-    return this.#fresh.changes.get(id);
+    return this.#recentlyRead.changes.get(id);
   }
 
   async #pause(ms: number): Promise<void> {
@@ -209,10 +217,11 @@ export class Delivery {
  */
 const namesCustomer = ({ row, change }: RenderedChange): boolean =>
   row.changes.some(
-    (each) => (each === change || each.kind === "acted") && personalRow(schema, each)?.customer !== undefined,
+    (each) =>
+      (each === change || each.kind === "acted") && personalRowOf(schema, each)?.customer !== undefined,
   );
 
-function messageOf({ id, kind, row, json }: RenderedChange): Message {
+function toWebhookMessage({ id, kind, row, json }: RenderedChange): WebhookMessage {
   const type = kind.replace(/-(?=[^-]*$)/, ".");
   const timestamp = new Date(row.at).toISOString();
   return { id, body: `{"type":"${type}","timestamp":"${timestamp}","data":${json}}` };

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 
-const page = new URL("../../../../docs/webhooks.md", import.meta.url);
+const webhooksDocUrl = new URL("../../../../docs/webhooks.md", import.meta.url);
 
 export interface ReceiverExample {
   /** The receiver's output: the id of each new change. */
@@ -15,7 +15,7 @@ export async function startReceiver(
   t: { after(cleanup: () => Promise<void>): void },
   { port, secret }: { readonly port: number; readonly secret: string },
 ): Promise<ReceiverExample> {
-  const program = /^```js\n(.*?)^```$/ms.exec(readFileSync(page, "utf8"))?.[1];
+  const program = /^```js\n(.*?)^```$/ms.exec(readFileSync(webhooksDocUrl, "utf8"))?.[1];
   if (program === undefined) throw new Error("docs/webhooks.md has no program");
   const child = spawn(
     process.execPath,

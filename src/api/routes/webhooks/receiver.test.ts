@@ -27,7 +27,10 @@ const resolvesTo =
       addresses.map((address) => ({ address, family: address.includes(":") ? 6 : 4 })),
     );
 
-const anywhere: ConnectionOptions = { allows: allowsAllAddresses, lookup: resolvesTo("127.0.0.1") };
+const unrestrictedOptions: ConnectionOptions = {
+  allows: allowsAllAddresses,
+  lookup: resolvesTo("127.0.0.1"),
+};
 
 async function listen(t: TestContext, server: Server): Promise<number> {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -38,25 +41,33 @@ async function listen(t: TestContext, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-function receiverFor(t: TestContext, url: string, options: ConnectionOptions = anywhere): Receiver {
+function receiverFor(
+  t: TestContext,
+  url: string,
+  options: ConnectionOptions = unrestrictedOptions,
+): Receiver {
   const receiver = new Receiver(url, options);
   t.after(() => receiver.close());
   return receiver;
 }
 
 /** Starts a server that replies with `answer`, and creates a `Receiver` for it. */
-async function served(t: TestContext, answer: RequestListener, path = "/"): Promise<Receiver> {
+async function startServerAndReceiver(
+  t: TestContext,
+  answer: RequestListener,
+  path = "/",
+): Promise<Receiver> {
   const port = await listen(t, createServer(answer));
   return receiverFor(t, `http://shop.example:${port}${path}`);
 }
 
-async function textOf(request: IncomingMessage): Promise<string> {
+async function readBodyText(request: IncomingMessage): Promise<string> {
   let text = "";
   for await (const chunk of request) text += chunk;
   return text;
 }
 
-const failure = (error: string, more: object = {}): object => ({
+const failedAttempt = (error: string, more: object = {}): object => ({
   ...{ kind: "failed", error, isGone: false, retryAfterMs: 0 },
   ...more,
 });
@@ -66,10 +77,20 @@ test("a webhook request has the given body and headers, and the next request reu
   const sockets = new Set<unknown>();
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     sockets.add(request.socket);
-    seen.push([request.method, request.url, request.headers.host, request.headers.x, await textOf(request)]);
+    seen.push([
+      request.method,
+      request.url,
+      request.headers.host,
+      request.headers.x,
+      await readBodyText(request),
+    ]);
     response.end("thanks");
   };
-  const receiver = await served(t, (request, response) => void answer(request, response), "/in?a=1");
+  const receiver = await startServerAndReceiver(
+    t,
+    (request, response) => void answer(request, response),
+    "/in?a=1",
+  );
   for (const body of ["ä", "b"])
     assert.deepEqual(await receiver.post(body, { x: "1" }), { kind: "delivered" });
   const [first] = seen as [readonly string[]];
@@ -81,7 +102,7 @@ test("a webhook request has the given body and headers, and the next request reu
 test("only a 2xx reply counts as a successful webhook delivery, and redirects are not followed", async (t) => {
   let status = 200;
   let requests = 0;
-  const receiver = await served(t, (_, response) => {
+  const receiver = await startServerAndReceiver(t, (_, response) => {
     requests++;
     response.writeHead(status, { location: "/elsewhere", "retry-after": "7" }).end();
   });
@@ -90,14 +111,14 @@ test("only a 2xx reply counts as a successful webhook delivery, and redirects ar
     return receiver.post("{}", {});
   };
   assert.deepEqual(await post(204), { kind: "delivered" });
-  assert.deepEqual(await post(307), failure("status 307", { retryAfterMs: 7_000 }));
-  assert.deepEqual(await post(503), failure("status 503", { retryAfterMs: 7_000 }));
-  assert.deepEqual(await post(410), failure("status 410", { retryAfterMs: 7_000, isGone: true }));
+  assert.deepEqual(await post(307), failedAttempt("status 307", { retryAfterMs: 7_000 }));
+  assert.deepEqual(await post(503), failedAttempt("status 503", { retryAfterMs: 7_000 }));
+  assert.deepEqual(await post(410), failedAttempt("status 410", { retryAfterMs: 7_000, isGone: true }));
   assert.equal(requests, 4);
 });
 
 test("a webhook delivery succeeds even if the receiver's reply body never ends", async (t) => {
-  const receiver = await served(t, (_, response) => {
+  const receiver = await startServerAndReceiver(t, (_, response) => {
     const write = (): void => {
       if (!response.destroyed) response.write("x".repeat(16_384), () => setImmediate(write));
     };
@@ -108,7 +129,7 @@ test("a webhook delivery succeeds even if the receiver's reply body never ends",
 
 test("a webhook request is sent again on a new connection if the receiver has closed the idle one", async (t) => {
   let requests = 0;
-  const receiver = await served(t, (request, response) => {
+  const receiver = await startServerAndReceiver(t, (request, response) => {
     requests++;
     // The second request on the first connection gets no reply.
     if (requests === 2) request.socket.destroy();
@@ -131,7 +152,10 @@ test("a webhook request fails if no server listens, or if close() is called whil
     server.closeAllConnections();
     server.close(resolve);
   });
-  assert.deepEqual(await receiverFor(t, `http://127.0.0.1:${port}`).post("{}", {}), failure("ECONNREFUSED"));
+  assert.deepEqual(
+    await receiverFor(t, `http://127.0.0.1:${port}`).post("{}", {}),
+    failedAttempt("ECONNREFUSED"),
+  );
 });
 
 test("a webhook request times out if DNS or the receiver does not answer, or if the reply stalls", async (t) => {
@@ -148,7 +172,7 @@ test("a webhook request times out if DNS or the receiver does not answer, or if 
   };
   const options = { allows: allowsAllAddresses, lookup, requestMs: 100 };
   const receiver = receiverFor(t, `http://shop.example:${port}/`, options);
-  const tooLate = failure("no reply in time");
+  const tooLate = failedAttempt("no reply in time");
   assert.deepEqual([await receiver.post("{}", {}), requests], [tooLate, 0]);
   isResolving = true;
   for (let i = 0; i < 2; i++) assert.deepEqual(await receiver.post("{}", {}), tooLate);
@@ -166,7 +190,7 @@ test("a webhook request is never sent to a disallowed address, whether it is giv
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close());
   const { port } = server.address() as AddressInfo;
-  const notAllowed = failure("the address is not allowed");
+  const notAllowed = failedAttempt("the address is not allowed");
   const named = { allows: isPublicAddress, lookup: resolvesTo("127.0.0.1", "::1", "10.0.0.1") };
   for (const host of ["shop.example", "127.0.0.1", "[::ffff:7f00:1]"]) {
     const receiver = receiverFor(t, `http://${host}:${port}/`, named);
@@ -199,10 +223,13 @@ test("an HTTPS webhook request fails unless the receiver's certificate is truste
   const ca = readFileSync(cert, "utf8");
   const server = createSecureServer({ key: readFileSync(key), cert: ca }, (_, response) => response.end());
   const port = await listen(t, server);
-  const trusting = { ...anywhere, ca };
+  const trusting = { ...unrestrictedOptions, ca };
   const post = (host: string, options: ConnectionOptions) =>
     receiverFor(t, `https://${host}:${port}/`, options).post("{}", {});
   assert.deepEqual(await post("shop.example", trusting), { kind: "delivered" });
-  assert.deepEqual(await post("other.example", trusting), failure("ERR_TLS_CERT_ALTNAME_INVALID"));
-  assert.deepEqual(await post("shop.example", anywhere), failure("DEPTH_ZERO_SELF_SIGNED_CERT"));
+  assert.deepEqual(await post("other.example", trusting), failedAttempt("ERR_TLS_CERT_ALTNAME_INVALID"));
+  assert.deepEqual(
+    await post("shop.example", unrestrictedOptions),
+    failedAttempt("DEPTH_ZERO_SELF_SIGNED_CERT"),
+  );
 });

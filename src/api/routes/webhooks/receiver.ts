@@ -11,7 +11,7 @@ import { webhookLimits } from "./limits.ts";
 import { retryAfterMs } from "./retry-pause.ts";
 
 /** The result of one attempt to deliver a change to a webhook. */
-export type Attempt =
+export type AttemptResult =
   | { readonly kind: "delivered" }
   | {
       readonly kind: "failed";
@@ -23,7 +23,12 @@ export type Attempt =
       readonly retryAfterMs: number;
     };
 
-const failedAttempt = (error: string): Attempt => ({ kind: "failed", error, isGone: false, retryAfterMs: 0 });
+const failedAttempt = (error: string): AttemptResult => ({
+  kind: "failed",
+  error,
+  isGone: false,
+  retryAfterMs: 0,
+});
 
 function describeError(error: Error): string {
   if (error instanceof AddressNotAllowed) return error.message;
@@ -39,7 +44,7 @@ export class Receiver {
   readonly #url: URL;
   readonly #options: ReceiverOptions;
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  #connecting: Socket | undefined;
+  #connectingSocket: Socket | undefined;
   #request: ClientRequest | undefined;
 
   constructor(url: string, options: ReceiverOptions) {
@@ -49,23 +54,26 @@ export class Receiver {
       let connecting: Socket | undefined;
       connecting = openAllowedConnection(this.#url, this.#options, (error, connection) => {
         // Clear the field only if it still holds this socket: a later attempt may have begun to connect already.
-        if (this.#connecting === connecting) this.#connecting = undefined;
+        if (this.#connectingSocket === connecting) this.#connectingSocket = undefined;
         // The callback's type requires a connection, but Node itself omits it on errors.
         opened?.(error, connection as Socket);
       });
-      this.#connecting = connecting;
+      this.#connectingSocket = connecting;
       return undefined;
     };
   }
 
   /** Sends one POST request, and resolves to its result. It never rejects: errors become failed attempts. */
-  async post(body: string, headers: Readonly<Record<string, string>>): Promise<Attempt> {
+  async post(body: string, headers: Readonly<Record<string, string>>): Promise<AttemptResult> {
     const attempt = await this.#send(body, headers);
     // Retry once on a new connection if the receiver closed the idle one just as the request was sent.
-    return attempt === "connection-was-stale" ? await this.#sendAnew(body, headers) : attempt;
+    return attempt === "connection-was-stale" ? await this.#resendOnNewConnection(body, headers) : attempt;
   }
 
-  async #sendAnew(body: string, headers: Readonly<Record<string, string>>): Promise<Attempt> {
+  async #resendOnNewConnection(
+    body: string,
+    headers: Readonly<Record<string, string>>,
+  ): Promise<AttemptResult> {
     const attempt = await this.#send(body, headers);
     return attempt === "connection-was-stale" ? failedAttempt("ECONNRESET") : attempt;
   }
@@ -73,12 +81,15 @@ export class Receiver {
   /** Closes the connection. A request that is in flight then fails. */
   close(): void {
     this.#request?.destroy();
-    this.#connecting?.destroy();
+    this.#connectingSocket?.destroy();
     this.#agent.destroy();
   }
 
-  #send(body: string, headers: Readonly<Record<string, string>>): Promise<Attempt | "connection-was-stale"> {
-    const { promise, resolve } = Promise.withResolvers<Attempt | "connection-was-stale">();
+  #send(
+    body: string,
+    headers: Readonly<Record<string, string>>,
+  ): Promise<AttemptResult | "connection-was-stale"> {
+    const { promise, resolve } = Promise.withResolvers<AttemptResult | "connection-was-stale">();
     const { pathname, search, host } = this.#url;
     const sent = request({
       // The agent opens the connections. `host` and `port` only serve as the key of the keep-alive connection.
@@ -92,7 +103,7 @@ export class Receiver {
     this.#request = sent;
     const end = (): void => {
       sent.destroy();
-      this.#connecting?.destroy();
+      this.#connectingSocket?.destroy();
     };
     const timer = setTimeout(() => {
       resolve(failedAttempt("no reply in time"));
@@ -104,7 +115,7 @@ export class Receiver {
     });
     sent.on("close", () => resolve(failedAttempt("the connection was closed")));
     sent.on("response", (response) => {
-      readReply(response, () => resolve(resultOf(response)));
+      discardReplyBody(response, () => resolve(responseToAttemptResult(response)));
     });
     sent.end(body);
     return promise.finally(() => clearTimeout(timer));
@@ -115,7 +126,7 @@ export class Receiver {
  * Discards the reply's body, so that the connection can be reused. If the body is too long, the connection is closed
  * instead.
  */
-function readReply(response: IncomingMessage, then: () => void): void {
+function discardReplyBody(response: IncomingMessage, then: () => void): void {
   let bytes = 0;
   response.on("data", (chunk: Buffer) => {
     bytes += chunk.length;
@@ -127,7 +138,7 @@ function readReply(response: IncomingMessage, then: () => void): void {
   response.on("error", then);
 }
 
-function resultOf({ statusCode = 0, headers }: IncomingMessage): Attempt {
+function responseToAttemptResult({ statusCode = 0, headers }: IncomingMessage): AttemptResult {
   if (statusCode >= 200 && statusCode < 300) return { kind: "delivered" };
   return {
     kind: "failed",

@@ -3,21 +3,21 @@ import { test } from "node:test";
 import { retryAfterMs, retryPauseMs } from "./retry-pause.ts";
 
 /** Returns the times at which a failing delivery is attempted until `untilMs`, assuming that attempts take no time. */
-function attempts(untilMs: number, random: () => number): readonly number[] {
+function attemptTimesMs(untilMs: number, random: () => number): readonly number[] {
   const times: number[] = [];
   for (let ms = 0; ms <= untilMs; ms += retryPauseMs(ms, random)) times.push(ms);
   return times;
 }
 
 test("the pause between webhook retries doubles, from half a second up to an hour", () => {
-  const seconds = attempts(64_000, () => 0.5).map((ms) => ms / 1_000);
+  const seconds = attemptTimesMs(64_000, () => 0.5).map((ms) => ms / 1_000);
   assert.deepEqual(seconds, [0, 0.5, 1, 2, 4, 8, 16, 32, 64]);
   const day = 24 * 60 * 60 * 1_000;
   assert.equal(
     retryPauseMs(day, () => 0.5),
     60 * 60 * 1_000,
   );
-  assert.ok(attempts(3 * day, () => 0).length < 120, "three days take few attempts");
+  assert.ok(attemptTimesMs(3 * day, () => 0).length < 120, "three days take few attempts");
 });
 
 test("jitter changes the pause between webhook retries by at most 25 %", () => {

@@ -4,7 +4,7 @@
  */
 
 import { createHmac } from "node:crypto";
-import { currentSecret, type WebhookRow } from "../../../features/webhooks/tables.ts";
+import { currentSecretPosition, type WebhookRow } from "../../../features/webhooks/tables.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
 
@@ -12,7 +12,7 @@ import type { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
  * Computes one signature for the `webhook-signature` header. `secret` is `whsec_` plus base64; `timestamp` is in Unix
  * seconds.
  */
-export function sign(secret: string, id: string, timestamp: number, body: string): string {
+export function signDelivery(secret: string, id: string, timestamp: number, body: string): string {
   const key = Buffer.from(secret.replace(/^whsec_/, ""), "base64");
   return `v1,${createHmac("sha256", key).update(`${id}.${timestamp}.${body}`).digest("base64")}`;
 }
@@ -21,10 +21,10 @@ export function sign(secret: string, id: string, timestamp: number, body: string
  * Returns the secrets that must sign a delivery at time `at` (Unix milliseconds), the current one first. Each secret is
  * identified by the position of the command that created it.
  */
-export function signingSecrets(webhook: WebhookRow, at: number): readonly Position[] {
+export function signingSecretPositions(webhook: WebhookRow, at: number): readonly Position[] {
   const { rotation } = webhook;
   const overlaps = rotation !== undefined && at < rotation.overlapEndsAt;
-  return overlaps ? [rotation.current, rotation.previous] : [currentSecret(webhook)];
+  return overlaps ? [rotation.current, rotation.previous] : [currentSecretPosition(webhook)];
 }
 
 /** Derives the secret created by the command at this position, in the Standard Webhooks format. */

@@ -24,10 +24,8 @@ export class WebhookDeliveries {
 
   async #load(): Promise<void> {
     this.#loading = true;
-    const [{ Deliveries: Loaded }, { allowsAllAddresses, allowsPublicAddresses }] = await Promise.all([
-      import("./deliveries.ts"),
-      import("./address-guard.ts"),
-    ]);
+    const [{ Deliveries: Loaded }, { allowsAllAddresses, publicAddressCheck: allowsPublicAddresses }] =
+      await Promise.all([import("./deliveries.ts"), import("./address-guard.ts")]);
     const allows = this.#host.allowsPrivate ? allowsAllAddresses : allowsPublicAddresses();
     if (!this.#stopped) this.#deliveries = new Loaded({ ...this.#host, connections: { allows } });
   }

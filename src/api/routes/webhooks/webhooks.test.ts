@@ -11,15 +11,15 @@ import { test } from "node:test";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import {
   statusAndReason,
-  under,
   until,
   type World,
+  withIdempotencyKey,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { startReceiver } from "./receiver-example.test-support.ts";
-import { sign } from "./signature.ts";
+import { signDelivery } from "./signature.ts";
 
-const fish = { name: "FishCo", quantity: 1 };
+const oneFishOrder = { name: "FishCo", quantity: 1 };
 
 interface Webhook {
   readonly id: number;
@@ -31,13 +31,13 @@ interface Webhook {
   readonly overlapEndsAt?: string;
 }
 
-async function add(world: World, url: string, headers = {}): Promise<Webhook> {
+async function addWebhook(world: World, url: string, headers = {}): Promise<Webhook> {
   const answer = await world.post("/webhooks", { url }, headers);
   assert.equal(answer.status, 200, answer.body.error?.message);
   return answer.body.data as unknown as Webhook;
 }
 
-const listed = async (world: World): Promise<readonly Webhook[]> =>
+const listWebhooks = async (world: World): Promise<readonly Webhook[]> =>
   (await world.get("/webhooks")).body.list as unknown as readonly Webhook[];
 
 async function changeIds(world: World, after: number): Promise<readonly string[]> {
@@ -47,15 +47,15 @@ async function changeIds(world: World, after: number): Promise<readonly string[]
 
 test("a webhook's receiver that was down gets every change once and in order when it comes back", async (t) => {
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
-  await world.post("/orders", fish);
+  await world.post("/orders", oneFishOrder);
   // Choose a port on which nothing listens yet, so that the first deliveries fail.
   const port = await choosePort();
-  const { id, secret = "" } = await add(world, `http://127.0.0.1:${port}/`);
-  for (let i = 0; i < 150; i++) await world.post("/orders", fish);
+  const { id, secret = "" } = await addWebhook(world, `http://127.0.0.1:${port}/`);
+  for (let i = 0; i < 150; i++) await world.post("/orders", oneFishOrder);
   await world.post("/orders/3/cancel", {});
   await until("a failure", () => world.events.some(({ kind }) => kind === "webhook-failing"));
   await until("the report of it", () => world.market.webhooks[0]?.failure !== undefined);
-  const [failing] = await listed(world);
+  const [failing] = await listWebhooks(world);
   assert.deepEqual([failing?.status, failing?.error], ["failing", "ECONNREFUSED"]);
   const receiver = await startReceiver(t, { port, secret });
   const expected = await changeIds(world, id);
@@ -68,7 +68,7 @@ test("a webhook's receiver that was down gets every change once and in order whe
   const aborted = connect(port, "127.0.0.1");
   aborted.write("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\n{", () => aborted.destroy());
   await once(aborted, "close");
-  await world.post("/orders", fish);
+  await world.post("/orders", oneFishOrder);
   await until("the next change", () => receiver.lines.length > expected.length);
   // A front-end that stops reports its progress and releases the webhook, so that another front-end can continue.
   await world.frontend.stop();
@@ -77,7 +77,7 @@ test("a webhook's receiver that was down gets every change once and in order whe
   assert.equal(row?.claim, undefined);
 });
 
-async function rotate(world: World, id: number, body = {}, headers = {}): Promise<Webhook> {
+async function rotateSecret(world: World, id: number, body = {}, headers = {}): Promise<Webhook> {
   const answer = await world.post(`/webhooks/${id}/rotate`, body, headers);
   assert.equal(answer.status, 200, answer.body.error?.message);
   return answer.body.data as unknown as Webhook;
@@ -96,7 +96,7 @@ test("after a webhook's secret is rotated, deliveries are signed with both secre
         "webhook-timestamp": time,
         "webhook-signature": signatures,
       } = request.headers;
-      const expected = secrets.map((secret = "") => sign(secret, String(id), Number(time), body));
+      const expected = secrets.map((secret = "") => signDelivery(secret, String(id), Number(time), body));
       signers = String(signatures)
         .split(" ")
         .map((signature) => expected.indexOf(signature))
@@ -106,20 +106,23 @@ test("after a webhook's secret is rotated, deliveries are signed with both secre
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close().closeAllConnections());
-  const { id, secret } = await add(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+  const { id, secret } = await addWebhook(
+    world,
+    `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+  );
   const signedBy = async (expected: string): Promise<void> => {
     for (let orders = 0; orders < 10 && signers !== expected; orders++) {
       signers = "";
-      await world.post("/orders", fish);
+      await world.post("/orders", oneFishOrder);
       await until("a delivery", () => signers !== "");
     }
     assert.equal(signers, expected);
   };
   secrets.push(secret);
   await signedBy("0");
-  secrets.push((await rotate(world, id)).secret);
+  secrets.push((await rotateSecret(world, id)).secret);
   await signedBy("1,0");
-  secrets.push((await rotate(world, id, { overlapSeconds: 0 })).secret);
+  secrets.push((await rotateSecret(world, id, { overlapSeconds: 0 })).secret);
   await signedBy("2");
 });
 
@@ -127,10 +130,10 @@ test("after a rotation, the example receiver that still has the old secret accep
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
   world.market.wallClock = Date.now();
   const port = await choosePort();
-  const { id, secret = "" } = await add(world, `http://127.0.0.1:${port}/`);
-  const rotated = await rotate(world, id, {}, under("k"));
-  assert.deepEqual(await rotate(world, id, {}, under("k")), rotated);
-  const [shown] = await listed(world);
+  const { id, secret = "" } = await addWebhook(world, `http://127.0.0.1:${port}/`);
+  const rotated = await rotateSecret(world, id, {}, withIdempotencyKey("k"));
+  assert.deepEqual(await rotateSecret(world, id, {}, withIdempotencyKey("k")), rotated);
+  const [shown] = await listWebhooks(world);
   assert.deepEqual([shown?.secret, shown?.overlapEndsAt], [undefined, rotated.overlapEndsAt]);
   for (const overlapSeconds of [-1, 1.5, "1", 30 * 86_400 + 1])
     assert.deepEqual(statusAndReason(await world.post(`/webhooks/${id}/rotate`, { overlapSeconds })), [
@@ -138,7 +141,7 @@ test("after a rotation, the example receiver that still has the old secret accep
       "malformed",
     ]);
   const receiver = await startReceiver(t, { port, secret });
-  await world.post("/orders", fish);
+  await world.post("/orders", oneFishOrder);
   await until("the change", () => receiver.lines.length > 0);
 });
 
@@ -152,10 +155,10 @@ test("a receiver that answered 410 Gone gets nothing until its webhook is resume
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.closeAllConnections());
   t.after(() => server.close());
-  const { id } = await add(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
-  for (let i = 0; i < 3; i++) await world.post("/orders", fish);
+  const { id } = await addWebhook(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+  for (let i = 0; i < 3; i++) await world.post("/orders", oneFishOrder);
   await until("the failure", () => world.events.some(({ kind }) => kind === "webhook-failed"));
-  assert.deepEqual([ids.length, (await listed(world))[0]?.status], [2, "failed"]);
+  assert.deepEqual([ids.length, (await listWebhooks(world))[0]?.status], [2, "failed"]);
   assert.match(await (await fetch(`${world.url}/metrics`)).text(), /bazaar_webhooks_failed\S* 1/);
   assert.equal((await world.post(`/webhooks/${id}/resume`, {})).status, 200);
   // The receiver answers 410 once more. This time, resume the webhook as soon as the market has recorded the failure.
@@ -188,16 +191,16 @@ for (const [status, what] of [
     t.after(() => server.close());
     const [follower] = world.replicas;
     assert.ok(follower !== undefined);
-    await add(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+    await addWebhook(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
     // Place the orders in one batch, so that the delivery reads all of them in one page, before the erasure.
-    const order = { ...fish, customer: "erased-ada", reference: "erased-basket" };
-    await world.post("/orders/batch", { orders: [order, order, { ...fish, customer: "bob" }] });
+    const order = { ...oneFishOrder, customer: "erased-ada", reference: "erased-basket" };
+    await world.post("/orders/batch", { orders: [order, order, { ...oneFishOrder, customer: "bob" }] });
     await until("the first attempt", () => first !== undefined);
     assert.match(bodies[0] ?? "", /erased-ada/);
 
     const beforeErasure = world.market.position;
     assert.equal((await world.post("/customers/forget", { customer: "erased-ada" })).status, 200);
-    follower.standsAt = beforeErasure;
+    follower.laggingPosition = beforeErasure;
     const asked = t.mock.method(world.market, "rows");
     first?.writeHead(status).end();
     await until("the last order", () => bodies.some((body) => body.includes('"customer":"bob"')));
@@ -241,11 +244,11 @@ test("webhooks can be added, listed and removed, and only the reply that adds on
 
   const open = await worldFor(t, { allowsPrivateWebhooks: true });
   const url = "http://127.0.0.1:9/a?b=1";
-  const added = await add(open, `${url}#c`, under("k"));
+  const added = await addWebhook(open, `${url}#c`, withIdempotencyKey("k"));
   assert.match(added.secret ?? "", /^whsec_/);
-  assert.deepEqual(await add(open, `${url}#c`, under("k")), added);
-  const [only, ...others] = await listed(open);
+  assert.deepEqual(await addWebhook(open, `${url}#c`, withIdempotencyKey("k")), added);
+  const [only, ...others] = await listWebhooks(open);
   assert.deepEqual([only?.url, only?.secret, others.length], [url, undefined, 0]);
   assert.equal((await open.get(`/webhooks/${added.id}`, { method: "DELETE" })).status, 200);
-  assert.deepEqual(await listed(open), []);
+  assert.deepEqual(await listWebhooks(open), []);
 });

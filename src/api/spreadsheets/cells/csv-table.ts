@@ -15,7 +15,7 @@ export const byteOrderMark = "\ufeff";
  * Formats one CSV row, as RFC 4180 defines it. In locales with a decimal comma, spreadsheets expect a semicolon as the
  * separator.
  */
-export function csvLine(cells: readonly Cell[], separator: "," | ";" = ","): string {
+export function formatCsvLine(cells: readonly Cell[], separator: "," | ";" = ","): string {
   const texts = cells.map((cell) => {
     if (typeof cell !== "string") return cell ?? "";
     const text = neutralizeFormulas(cell);

@@ -9,24 +9,24 @@ export interface FileWarning {
 }
 
 /** Records a warning about the row that is being read. Rows with the same `sentence` are reported together. */
-export type Note = (sentence: string) => void;
+export type AddRowWarning = (sentence: string) => void;
 
-const linesListed = 10;
+const listedLinesMax = 10;
 
 export class FileNotes {
-  readonly #causes = new Map<string, { readonly lines: number[]; count: number; last: number }>();
+  readonly #linesByWarning = new Map<string, { readonly lines: number[]; count: number; last: number }>();
 
   add(line: number, sentence: string): void {
-    const cause = this.#causes.get(sentence) ?? { lines: [], count: 0, last: 0 };
-    this.#causes.set(sentence, cause);
+    const cause = this.#linesByWarning.get(sentence) ?? { lines: [], count: 0, last: 0 };
+    this.#linesByWarning.set(sentence, cause);
     if (cause.last === line) return;
     cause.last = line;
-    if (++cause.count <= linesListed) cause.lines.push(line);
+    if (++cause.count <= listedLinesMax) cause.lines.push(line);
   }
 
   /** Returns one warning for each cause, with the first line on which it occurred. */
   warnings(): readonly FileWarning[] {
-    return Array.from(this.#causes, ([sentence, { lines, count }]) => {
+    return Array.from(this.#linesByWarning, ([sentence, { lines, count }]) => {
       const [line = 0, ...others] = lines;
       const more = count > lines.length ? ` and ${count - lines.length} more` : "";
       const also = ` Also in ${others.length === 1 ? "line" : "lines"} ${others.join(", ")}${more}.`;

@@ -12,7 +12,7 @@ export interface FileProblem {
  * Returns the headings to offer to the user as choices: the first 200 that are neither empty nor longer than 100
  * characters.
  */
-export const offeredHeadings = (headings: readonly string[]): readonly string[] =>
+export const headingsToOffer = (headings: readonly string[]): readonly string[] =>
   headings.filter(({ length }) => length > 0 && length <= 100).slice(0, 200);
 
-export const saveAsCsv = "In the spreadsheet, choose Save as, then CSV UTF-8.";
+export const saveAsCsvAdvice = "In the spreadsheet, choose Save as, then CSV UTF-8.";

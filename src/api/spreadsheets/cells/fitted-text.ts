@@ -1,5 +1,5 @@
 /** Makes the text of an imported cell fit an item's fields, which are short and have a single line. */
-import { invisibleCharacter } from "../../../market/values/invisible-characters.ts";
+import { findInvisibleCharacter } from "../../../market/values/invisible-characters.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 
 /** Replaces line breaks and tabs with spaces. */
@@ -7,8 +7,8 @@ export function toSingleLine(text: string): string {
   return /[\t-\r\u0085]/.test(text) ? text.replace(/[\t-\r \u0085]+/g, " ").trim() : text;
 }
 
-export function withoutInvisibles(text: string): string {
-  if (invisibleCharacter(text) === undefined) return text;
+export function removeInvisibleCharacters(text: string): string {
+  if (findInvisibleCharacter(text) === undefined) return text;
   return text.replace(/[\p{Default_Ignorable_Code_Point}\u2800\uFFF9-\uFFFB]/gu, "");
 }
 
@@ -18,26 +18,26 @@ export function shortenText(text: string, codePoints: number = requestLimits.nam
   const start = [...text.slice(0, 2 * codePoints + 1)];
   if (start.length <= codePoints) return text;
   // Truncating may have split an emoji sequence, and left an invisible joiner at the end.
-  return `${withoutInvisibles(start.slice(0, codePoints - 1).join("")).trimEnd()}…`;
+  return `${removeInvisibleCharacters(start.slice(0, codePoints - 1).join("")).trimEnd()}…`;
 }
 
-const entities: ReadonlyMap<string, string> = new Map(
+const namedHtmlEntities: ReadonlyMap<string, string> = new Map(
   Object.entries({ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: " " }),
 );
 
-function entityText(entity: string, name: string): string {
+function decodeHtmlEntity(entity: string, name: string): string {
   const code = name.startsWith("#") ? Number(`0${name.slice(1)}`) : undefined;
-  if (code === undefined) return entities.get(name) ?? entity;
+  if (code === undefined) return namedHtmlEntities.get(name) ?? entity;
   return code <= 0x10ffff ? String.fromCodePoint(code).toWellFormed() : entity;
 }
 
 /** Converts an HTML description, as shop platforms export it, to plain text. Rare named entities are left undecoded. */
-export function textOfHtml(html: string): string {
+export function htmlToPlainText(html: string): string {
   return html
     .replace(/<(style|script)\b.*?(?:<\/\1>|$)/gis, " ")
     .replace(/<\/?(?:a|b|em|i|span|strong|u)\b[^>]*>?/gi, "")
     .replace(/<[/!a-z][^>]*>?/gi, " ")
-    .replace(/&(#\d+|#x[\da-f]+|[a-z]+);/gi, entityText)
+    .replace(/&(#\d+|#x[\da-f]+|[a-z]+);/gi, decodeHtmlEntity)
     .replace(/[\s\p{Cc}]+/gu, " ")
     .trim();
 }

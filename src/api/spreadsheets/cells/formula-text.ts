@@ -6,13 +6,13 @@
  * Text after a semicolon is treated like the start of a cell, because in locales with a decimal comma, spreadsheets
  * split cells there, even inside quotes.
  */
-const formula = /(^|;)('*)(?=\s*[=+\-@＝＋－＠])/g;
-const neutralizedFormula = /(^|;)'('*)(?=\s*[=+\-@＝＋－＠])/g;
+const formulaStartPattern = /(^|;)('*)(?=\s*[=+\-@＝＋－＠])/g;
+const neutralizedFormulaPattern = /(^|;)'('*)(?=\s*[=+\-@＝＋－＠])/g;
 
 export function neutralizeFormulas(text: string): string {
-  return text.replace(formula, "$1'$2");
+  return text.replace(formulaStartPattern, "$1'$2");
 }
 
 export function restoreFormulas(text: string): string {
-  return text.replace(neutralizedFormula, "$1$2");
+  return text.replace(neutralizedFormulaPattern, "$1$2");
 }

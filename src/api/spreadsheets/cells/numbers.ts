@@ -10,15 +10,15 @@ import { isCurrency } from "../../../market/definition/currency.ts";
 
 export type DecimalMark = "," | ".";
 
-const dollars =
+const dollarCurrencies =
   "USD AUD BBD BMD BND BSD BZD CAD FJD GYD HKD JMD KYD LRD NAD NZD SBD SGD SRD TTD TWD XCD XCG USN".split(
     " ",
   );
-const pesos = "ARS CLP COP CUP DOP MXN UYU".split(" ");
+const pesoCurrencies = "ARS CLP COP CUP DOP MXN UYU".split(" ");
 
 /** Maps the currency symbols and words that may appear beside an amount to the currency codes that they may mean. */
 const currencySigns: Readonly<Record<string, readonly string[]>> = {
-  $: [...dollars, ...pesos],
+  $: [...dollarCurrencies, ...pesoCurrencies],
   euro: ["EUR"],
   "€": ["EUR"],
   "£": ["GBP", "EGP", "FKP", "GIP", "SHP", "SSP", "SYP", "LBP"],
@@ -53,7 +53,7 @@ const currencySymbols = `(${[...currencyWords, "Euro", "Kč", "Ft", "Kr", "\\p{S
 const currencyPrefix = new RegExp(`^${currencySymbols}\\.?\\s*(?=[\\d+-])`, "u");
 const currencySuffix = new RegExp(`(?<=\\d)\\s*${currencySymbols}\\.?$`, "u");
 
-interface Cell {
+interface StrippedNumber {
   /** The number without its currency and spaces: only sign, digits, commas, points and exponent. */
   readonly number: string;
   /** The currency symbol or code beside the number. */
@@ -61,7 +61,7 @@ interface Cell {
 }
 
 /** Removes what only decorates a number: spaces and apostrophes between thousands, and a currency. */
-export function stripNumberFormatting(cell: string): Cell {
+export function stripNumberFormatting(cell: string): StrippedNumber {
   const isPlain = /^[\x20-\x7e]*$/.test(cell);
   // Superscript digits may be cents or a footnote, and normalisation would turn them into ordinary digits.
   if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
@@ -79,19 +79,19 @@ export function stripNumberFormatting(cell: string): Cell {
 const numberPattern = /^([+-]?)(\d[\d.,]*|[.,]\d+)(?:E([+-]?\d{1,3}))?$/i;
 
 /** Detects a cell's decimal mark. Returns `either` if the mark could separate decimals or thousands. */
-export function decimalMarkIn(cell: string): DecimalMark | "either" | undefined {
+export function detectCellDecimalMark(cell: string): DecimalMark | "either" | undefined {
   const [, , body = "", exponent] = numberPattern.exec(stripNumberFormatting(cell).number) ?? [];
-  return markOf(body, exponent);
+  return detectDecimalMark(body, exponent);
 }
 
-function markOf(body: string, exponent: string | undefined): DecimalMark | "either" | undefined {
+function detectDecimalMark(body: string, exponent: string | undefined): DecimalMark | "either" | undefined {
   const marks = body.replace(/\d/g, "");
   if (marks === "") return undefined;
   const last = marks.at(-1) as DecimalMark;
   const [first] = marks;
-  if (first !== last) return isNumber(body, last) ? last : undefined;
+  if (first !== last) return isNumberWithMark(body, last) ? last : undefined;
   const other = last === "," ? "." : ",";
-  if (marks.length > 1) return isNumber(body, other) ? other : undefined;
+  if (marks.length > 1) return isNumberWithMark(body, other) ? other : undefined;
   const [whole = "", fraction = ""] = body.split(last);
   const mayBeThousands = fraction.length === 3 && /^[1-9]\d{0,2}$/.test(whole) && exponent === undefined;
   return mayBeThousands ? "either" : last;
@@ -106,7 +106,7 @@ const integerPartPatterns = {
   ".": /^(?:\d*|[1-9]\d{0,2}(?:,\d{3})+|[1-9]\d?(?:,\d{2})+,\d{3})$/,
 } as const;
 
-function isNumber(body: string, mark: DecimalMark): boolean {
+function isNumberWithMark(body: string, mark: DecimalMark): boolean {
   const [whole = "", fraction = "", ...more] = body.split(mark);
   return more.length === 0 && /^\d*$/.test(fraction) && integerPartPatterns[mark].test(whole);
 }
@@ -130,9 +130,9 @@ export function readNumber(
 ): number | string {
   const { number, currency: given } = stripNumberFormatting(cell);
   const [, sign, body = "", exponent] = numberPattern.exec(number) ?? [];
-  const own = markOf(body, exponent) ?? mark;
+  const own = detectDecimalMark(body, exponent) ?? mark;
   const decimalMark = own === "either" ? mark : own;
-  if (sign === undefined || !isNumber(body, decimalMark)) return notANumber(number);
+  if (sign === undefined || !isNumberWithMark(body, decimalMark)) return explainNotANumber(number);
   const wrong = given === undefined ? undefined : currencyProblem(given, expected);
   if (wrong !== undefined) return wrong;
   const parts = body.split(decimalMark).map((part) => part.replace(/\D/g, ""));
@@ -155,14 +155,14 @@ function currencyProblem(given: string, expected: string | undefined): string | 
 }
 
 /** Currency symbols that appear in cell formats, in addition to those that people type. */
-const formatSigns: Readonly<Record<string, string>> = {
+const cellFormatCurrencySigns: Readonly<Record<string, string>> = {
   ...{ US$: "USD", R$: "BRL", A$: "AUD", CA$: "CAD", HK$: "HKD", NT$: "TWD", NZ$: "NZD", MX$: "MXN" },
   ...{ 円: "JPY", "JP¥": "JPY", "CN¥": "CNY", 원: "KRW", R: "ZAR", Rp: "IDR", RM: "MYR" },
 };
 
 /** Returns the codes of the currencies that a symbol, code or word may stand for. */
-export function currenciesOf(sign: string): readonly string[] {
-  const code = Object.hasOwn(formatSigns, sign) ? String(formatSigns[sign]) : sign;
+export function currenciesForSign(sign: string): readonly string[] {
+  const code = Object.hasOwn(cellFormatCurrencySigns, sign) ? String(cellFormatCurrencySigns[sign]) : sign;
   if (/^[A-Z]{3}$/.test(code) && isCurrency(code)) return [code];
   const key = sign.toLowerCase();
   return (Object.hasOwn(currencySigns, key) && currencySigns[key]) || [];
@@ -170,7 +170,7 @@ export function currenciesOf(sign: string): readonly string[] {
 
 /** Whether a sign, code or word may stand for the currency. */
 export function mayMeanCurrency(sign: string, currency: string): boolean {
-  return sign === currency || currenciesOf(sign).includes(currency);
+  return sign === currency || currenciesForSign(sign).includes(currency);
 }
 
 /**
@@ -188,7 +188,7 @@ function withoutFloatError(parts: readonly string[]): readonly string[] {
 const datePattern =
   /^\d{1,4}[-./]\s*(?:\d{1,2}|\p{L}{3,})(?:[-./]\s*\d{0,4})?$|^\p{L}{3,9}[-. ]+(?:\d{1,2}|(?:19|20)\d\d)$/u;
 
-function notANumber(text: string): string {
+function explainNotANumber(text: string): string {
   if (text.startsWith("#")) return "is a spreadsheet's error, not a number; fix the formula";
   if (datePattern.test(text))
     return "looks like a date, probably because a spreadsheet converted the number; enter it again";

@@ -8,51 +8,57 @@ const scientificPattern = /^\d(?:[.,](\d+))?E\+\d+$/i;
 const decimalPattern = /^(\d+)[.,]0+$/;
 
 /** Whether the text is certainly a code that a spreadsheet has corrupted by reading it as a number. */
-export function isSpoiledCode(text: string): boolean {
+export function isCorruptedCode(text: string): boolean {
   return scientificPattern.test(text) || decimalPattern.test(text);
 }
 
 /** Spreadsheets keep this many significant digits. */
 const significantDigits = 15;
 
-const withoutNeedlessDecimals = (number: string): string => number.replace(/[.,]0*$|([.,]\d*?)0+$/, "$1");
+const stripTrailingDecimalZeros = (number: string): string => number.replace(/[.,]0*$|([.,]\d*?)0+$/, "$1");
 
 /** How a spreadsheet displays the code if it reads the code as a number. */
 function asSpreadsheetNumber(code: string): string | undefined {
   const [, whole = "", decimals = ""] = /^\+?0*(\d+)([.,]\d+)?$/.exec(code) ?? [];
   if (whole === "") return undefined;
-  return withoutNeedlessDecimals(whole.slice(0, significantDigits).padEnd(whole.length, "0") + decimals);
+  return stripTrailingDecimalZeros(whole.slice(0, significantDigits).padEnd(whole.length, "0") + decimals);
 }
 
 /**
  * Returns the codes that a spreadsheet would read as scientific notation for this integer. For example, `12000` may
  * have been `12E3`.
  */
-export function exponentCodes(text: string): readonly string[] {
+export function scientificNotationCodes(text: string): readonly string[] {
   const [, zeros = ""] = /^\d{0,20}[1-9](0{1,20})$/.exec(text) ?? [];
   return Array.from(zeros, (_, i) => `${text.slice(0, -i - 1)}E${i + 1}`);
 }
 
 /** Boolean values in several languages, as spreadsheets write them: in capitals. */
-const truthValues = /^(?:TRUE|FALSE|WAHR|FALSCH|VRAI|FAUX|VERDADERO|FALSO|VERO|WAAR|ONWAAR)$/;
+const booleanWordPattern = /^(?:TRUE|FALSE|WAHR|FALSCH|VRAI|FAUX|VERDADERO|FALSO|VERO|WAAR|ONWAAR)$/;
 
 /** Whether a spreadsheet's automatic conversion may have turned `code`, which can be any text, into `text`. */
 export function mayBeConvertedFrom(text: string, code: string): boolean {
-  if (truthValues.test(text)) return text === code.toUpperCase();
-  if (withoutNeedlessDecimals(text).replace(",", ".") === asSpreadsheetNumber(code)?.replace(",", "."))
+  if (booleanWordPattern.test(text)) return text === code.toUpperCase();
+  if (stripTrailingDecimalZeros(text).replace(",", ".") === asSpreadsheetNumber(code)?.replace(",", "."))
     return true;
   const asNumber = /^\d+(?:E\d+)?$/i.test(code) ? Number(code) : Number.NaN;
-  if (exponentCodes(text).includes(code.replace(/^0+|(?<=E)0+/gi, "").toUpperCase())) return true;
+  if (scientificNotationCodes(text).includes(code.replace(/^0+|(?<=E)0+/gi, "").toUpperCase())) return true;
   const [, decimals = ""] = scientificPattern.exec(text) ?? [];
   if (!Number.isFinite(asNumber) || !scientificPattern.test(text)) return false;
   return Number(text.replace(",", ".")) === Number(asNumber.toExponential(decimals.length));
 }
 
-const month =
+const monthNamePattern =
   "(?:jan|ene|gen|feb|f[eé]v|mar|mär|mrz|mrt|apr|avr|abr|ma[iyg]|mei|maj|jun|juin|giu|jul|juil|lug|aug|ago|ao[uû]|sep|set|okt|oct|ott|out|nov|dec|dez|déc|dic|des)\\p{L}{0,7}\\.?";
-const dateWithMonth = new RegExp(`^(?:\\d{1,4}[-./ ]+)?${month}(?:[-./ ]+\\d{1,4})?$`, "iu");
-const dateOfNumbers = /^\d{1,4}([-./])\d{1,2}\1\d{1,4}$/;
-const possibleDate = new RegExp(`^\\d{1,4}[-./]\\d{1,4}(?:[-./]\\d{1,4})?$|^${month}[-./ ]?\\d{1,4}$`, "iu");
+const dateWithMonthPattern = new RegExp(
+  `^(?:\\d{1,4}[-./ ]+)?${monthNamePattern}(?:[-./ ]+\\d{1,4})?$`,
+  "iu",
+);
+const numericDatePattern = /^\d{1,4}([-./])\d{1,2}\1\d{1,4}$/;
+const possibleDatePattern = new RegExp(
+  `^\\d{1,4}[-./]\\d{1,4}(?:[-./]\\d{1,4})?$|^${monthNamePattern}[-./ ]?\\d{1,4}$`,
+  "iu",
+);
 
 /**
  * Whether `text` may be the result of a spreadsheet converting `before` into a date. For example, `12. Okt` may have
@@ -62,12 +68,12 @@ export function isDateConvertedFrom(text: string, before: string): boolean {
   const format = (date: string): string => date.replace(/\d+/g, "0");
   // If both have the same pattern of digits and separators, a person probably edited the text; a spreadsheet would have
   // reformatted it.
-  if (!possibleDate.test(before) || format(text) === format(before)) return false;
-  return (dateWithMonth.test(text) && /\d/.test(text)) || dateOfNumbers.test(text);
+  if (!possibleDatePattern.test(before) || format(text) === format(before)) return false;
+  return (dateWithMonthPattern.test(text) && /\d/.test(text)) || numericDatePattern.test(text);
 }
 
 /**
  * Removes the decimals that a spreadsheet added to a numeric id, as in `10.0` or `id:10,00`. If `id` has several lines,
  * only the first is changed.
  */
-export const integerId = (id: string): string => id.replace(/^((?:id:)?\d+)[.,]00?(?=\n|$)/, "$1");
+export const stripIdDecimals = (id: string): string => id.replace(/^((?:id:)?\d+)[.,]00?(?=\n|$)/, "$1");

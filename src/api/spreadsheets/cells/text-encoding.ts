@@ -6,7 +6,7 @@
  * looks plausible, because a wrong guess would silently corrupt every name with an accent.
  */
 import { isUtf8 } from "node:buffer";
-import { type FileProblem, saveAsCsv } from "./file-problem.ts";
+import { type FileProblem, saveAsCsvAdvice } from "./file-problem.ts";
 
 export interface TextEncoding {
   /** A label that `TextDecoder` accepts, such as `utf-8`. */
@@ -26,7 +26,7 @@ const byteOrderMarks: readonly (readonly [label: string, mark: readonly number[]
 ];
 
 /** The signatures of file formats that are not text. */
-const otherFormats: readonly (readonly [start: string, what: string])[] = [
+const binaryFileSignatures: readonly (readonly [start: string, what: string])[] = [
   ["\u00d0\u00cf\u0011\u00e0", "a workbook of an old Excel (.xls), or one with a password"],
   ["%PDF", "a PDF"],
   ["\u001f\u008b", "compressed; unpack it first"],
@@ -56,13 +56,13 @@ export async function detectEncoding(
   pause: () => Promise<void>,
 ): Promise<TextEncoding | FileProblem> {
   const start = String.fromCharCode(...bytes.subarray(0, 4));
-  const format = otherFormats.find(([prefix]) => start.startsWith(prefix));
-  if (format !== undefined) return { problem: `The file is ${format[1]}. ${saveAsCsv}` };
+  const format = binaryFileSignatures.find(([prefix]) => start.startsWith(prefix));
+  if (format !== undefined) return { problem: `The file is ${format[1]}. ${saveAsCsvAdvice}` };
   const marked = byteOrderMarks.find(([, mark]) => mark.every((byte, i) => bytes[i] === byte));
   if (marked?.[0] === "utf-32")
-    return { problem: `The file is in UTF-32, which is not supported. ${saveAsCsv}` };
+    return { problem: `The file is in UTF-32, which is not supported. ${saveAsCsvAdvice}` };
   if (marked !== undefined) return { label: marked[0], skipped: marked[1].length, isAssumed: false };
-  if (label !== undefined) return namedEncoding(label);
+  if (label !== undefined) return resolveEncodingLabel(label);
   const utf16 = detectUtf16(bytes);
   if (utf16 !== undefined) return { label: utf16, skipped: 0, isAssumed: false };
   if (isUtf8(bytes)) return { label: "utf-8", skipped: 0, isAssumed: false };
@@ -70,7 +70,7 @@ export async function detectEncoding(
   return problem === undefined ? { label: "windows-1252", skipped: 0, isAssumed: true } : { problem };
 }
 
-function namedEncoding(label: string): TextEncoding | FileProblem {
+function resolveEncodingLabel(label: string): TextEncoding | FileProblem {
   try {
     return { label: new TextDecoder(label).encoding, skipped: 0, isAssumed: false };
   } catch {
@@ -84,14 +84,16 @@ function namedEncoding(label: string): TextEncoding | FileProblem {
  * The characters for the bytes 0x80 to 0x9F in Windows-1252. All other bytes are as in Latin-1. Node's own decoder has
  * had bugs in this range.
  */
-const windows1252 = "€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090‘’“”•–—˜™š›œ\u009džŸ";
+const windows1252SpecialCharacters = "€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090‘’“”•–—˜™š›œ\u009džŸ";
 
-const firstSpecial = 0x80;
-const firstLatin = 0xa0;
+const firstSpecialByte = 0x80;
+const firstLatin1Byte = 0xa0;
 
 function decodeWindows1252(bytes: Uint8Array): string {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
-  return text.replace(/[\u0080-\u009f]/g, (one) => windows1252.charAt(one.charCodeAt(0) - firstSpecial));
+  return text.replace(/[\u0080-\u009f]/g, (one) =>
+    windows1252SpecialCharacters.charAt(one.charCodeAt(0) - firstSpecialByte),
+  );
 }
 
 /** Patterns that appear when text in another encoding is wrongly decoded as Windows-1252. */
@@ -113,9 +115,9 @@ const mojibakePatterns = [
 ] as const;
 
 /** The size of the chunks in which a file is decoded. */
-const pieceBytes = 64 * 1024;
+const chunkBytes = 64 * 1024;
 const lineFeed = 0x0a;
-const beyondAscii = /[^\0-\x7f]/;
+const nonAsciiPattern = /[^\0-\x7f]/;
 
 /**
  * Returns an error message if the file shows signs of not being Windows-1252. It reads chunks of whole lines, and
@@ -127,13 +129,13 @@ async function windows1252Problem(
 ): Promise<string | undefined> {
   let line = 1;
   for (let start = 0; start < bytes.length; ) {
-    const found = bytes.indexOf(lineFeed, start + pieceBytes);
+    const found = bytes.indexOf(lineFeed, start + chunkBytes);
     const end = found < 0 ? bytes.length : found + 1;
     const text = decodeWindows1252(bytes.subarray(start, end));
     const lines = text.split("\n");
-    if (beyondAscii.test(text) && mojibakePatterns.some((pattern) => pattern.test(text))) {
+    if (nonAsciiPattern.test(text) && mojibakePatterns.some((pattern) => pattern.test(text))) {
       const wrong = lines.findIndex((one) => mojibakePatterns.some((pattern) => pattern.test(one)));
-      return `Line ${line + Math.max(0, wrong)} is in an encoding that cannot be recognised: as Windows-1252 it would read ${JSON.stringify(excerpt(lines[wrong] ?? ""))}. Save the file as CSV UTF-8, or name its encoding.`;
+      return `Line ${line + Math.max(0, wrong)} is in an encoding that cannot be recognised: as Windows-1252 it would read ${JSON.stringify(excerptAroundNonAscii(lines[wrong] ?? ""))}. Save the file as CSV UTF-8, or name its encoding.`;
     }
     line += lines.length - 1;
     start = end;
@@ -143,16 +145,16 @@ async function windows1252Problem(
 }
 
 /** Returns the part of a line around its first non-ASCII character. */
-function excerpt(text: string): string {
-  const at = text.search(beyondAscii);
+function excerptAroundNonAscii(text: string): string {
+  const at = text.search(nonAsciiPattern);
   return text.slice(Math.max(0, at - 15), at + 15);
 }
 
 /** Decodes a file, and yields its text in chunks. Invalid byte sequences become U+FFFD. */
 export function* decodeText(bytes: Uint8Array, { label, skipped }: TextEncoding): Generator<string, void> {
   const decoder = label === "windows-1252" ? undefined : new TextDecoder(label, { ignoreBOM: true });
-  for (let start = skipped; start < bytes.length; start += pieceBytes) {
-    const piece = bytes.subarray(start, start + pieceBytes);
+  for (let start = skipped; start < bytes.length; start += chunkBytes) {
+    const piece = bytes.subarray(start, start + chunkBytes);
     yield decoder?.decode(piece, { stream: true }) ?? decodeWindows1252(piece);
   }
   const rest = decoder?.decode();
@@ -163,8 +165,8 @@ export function* decodeText(bytes: Uint8Array, { label, skipped }: TextEncoding)
  * Returns the file's first word with a non-ASCII character, decoded as Windows-1252, so that the user can check the
  * guessed encoding.
  */
-export function accentedExample(bytes: Uint8Array): string | undefined {
-  const at = bytes.findIndex((byte) => byte >= firstLatin);
+export function findAccentedWord(bytes: Uint8Array): string | undefined {
+  const at = bytes.findIndex((byte) => byte >= firstLatin1Byte);
   if (at < 0) return undefined;
   const text = decodeWindows1252(bytes.subarray(Math.max(0, at - 40), at + 40));
   return /[^\s,;\t"]*[\u00a0-\uffff][^\s,;\t"]*/.exec(text)?.[0];

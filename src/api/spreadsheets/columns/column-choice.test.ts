@@ -7,7 +7,7 @@ import { readNamedColumns } from "./named-columns.ts";
  * Returns the heading that the import chooses for each item field, or its error. `named` are the user's own choices, in
  * the syntax of `--column`.
  */
-async function columnsOf(
+async function chosenHeadings(
   file: string,
   ...named: readonly string[]
 ): Promise<Readonly<Record<string, string>>> {
@@ -18,10 +18,10 @@ async function columnsOf(
   return "problem" in opened ? { problem: opened.problem } : Object.fromEntries(opened.columns);
 }
 
-const problemIn = async (file: string, ...named: readonly string[]): Promise<string> =>
-  (await columnsOf(file, ...named)).problem ?? "none";
+const importProblem = async (file: string, ...named: readonly string[]): Promise<string> =>
+  (await chosenHeadings(file, ...named)).problem ?? "none";
 
-const byWords = {
+const headingsMatchedByWords = {
   quantity: [
     ...["Stock On Hand", "unitsInStock", "UNITSINSTOCK", "qty_available", "Current stock (pcs)"],
     ...["Variant Inventory Qty", "Items in stock", "No. of units", "Lagermenge"],
@@ -33,9 +33,9 @@ const byWords = {
 };
 
 test('a heading such as "Stock On Hand" or "unitsInStock" is mapped to an item field by the words in it', async () => {
-  for (const [column, headings] of Object.entries(byWords))
+  for (const [column, headings] of Object.entries(headingsMatchedByWords))
     for (const heading of headings)
-      assert.deepEqual(await columnsOf(`name,${heading}\nA,5\n`), { name: "name", [column]: heading });
+      assert.deepEqual(await chosenHeadings(`name,${heading}\nA,5\n`), { name: "name", [column]: heading });
 });
 
 test('a heading with a word that changes its meaning, such as "Minimum stock" or "Cost price", is ignored', async () => {
@@ -44,21 +44,21 @@ test('a heading with a word that changes its meaning, such as "Minimum stock" or
     ...["Stock value", "Stock in", "Stock number", "Stock item", "Mindestbestand", "Supplier code"],
     ...["Cost price", "Net price", "Total price", "Compare at price", "Price unit", "price_eur"],
   ])
-    assert.deepEqual(await columnsOf(`name,${heading}\nA,5\n`), { name: "name" }, heading);
+    assert.deepEqual(await chosenHeadings(`name,${heading}\nA,5\n`), { name: "name" }, heading);
 });
 
 test("a heading that is exactly a known name wins over a partial match, and two equal matches give an error that asks the user to choose", async () => {
-  assert.equal((await columnsOf("name,Qty available,Stock\nA,5,6\n")).quantity, "Stock");
+  assert.equal((await chosenHeadings("name,Qty available,Stock\nA,5,6\n")).quantity, "Stock");
   assert.match(
-    await problemIn("name,Qty available,Qty on hand\nA,5,6\n"),
+    await importProblem("name,Qty available,Qty on hand\nA,5,6\n"),
     /Choose with --column quantity="Qty available" or --column quantity="Qty on hand"/,
   );
-  assert.match(await problemIn("name,price,price\nA,5,6\n"), /--column price=2 or --column price=3/);
+  assert.match(await importProblem("name,price,price\nA,5,6\n"), /--column price=2 or --column price=3/);
 });
 
 test("a sale price column is used as the price only if the file has no other selling price", async () => {
   const price = async (headings: string): Promise<string | undefined> => {
-    const { price, problem } = await columnsOf(`name,${headings}\nA,5,6\n`);
+    const { price, problem } = await chosenHeadings(`name,${headings}\nA,5,6\n`);
     return price ?? problem?.slice(0, 4);
   };
   assert.equal(await price("Sale price,Regular price"), "Regular price");
@@ -71,7 +71,7 @@ test("a sale price column is used as the price only if the file has no other sel
 
 test("a column of yes and no is not read as a quantity, but numbers under the same heading are", async () => {
   const quantity = async (table: string): Promise<string | undefined> =>
-    (await columnsOf(`sku,${table}`)).quantity;
+    (await chosenHeadings(`sku,${table}`)).quantity;
   assert.equal(await quantity("In stock?\nA,1\nB,0\nC,backorder\n"), undefined);
   assert.equal(await quantity("Available\nA,yes\nB,no\n"), undefined);
   assert.equal(await quantity("Inventory\nA,Y\nB,N\n"), undefined);
@@ -82,17 +82,17 @@ test("a column of yes and no is not read as a quantity, but numbers under the sa
 
 test("a mapping that the user gives with --column overrides the automatic recognition of headings", async () => {
   const file = "Our list\nTitle,price,Offer (per bag),Description\nA,5,4,B\n";
-  assert.deepEqual(await columnsOf(file, "name=title", "price=Offer (per bag)", "title="), {
+  assert.deepEqual(await chosenHeadings(file, "name=title", "price=Offer (per bag)", "title="), {
     name: "Title",
     price: "Offer (per bag)",
   });
-  assert.deepEqual(await columnsOf("Vare;Kr;Kr\nA;5;6\n", "name=Vare", "price-cents=3"), {
+  assert.deepEqual(await chosenHeadings("Vare;Kr;Kr\nA;5;6\n", "name=Vare", "price-cents=3"), {
     name: "Vare",
     priceMinor: "Kr",
   });
 });
 
-const refusals: readonly (readonly [file: string, named: readonly string[], cause: RegExp])[] = [
+const columnErrorCases: readonly (readonly [file: string, named: readonly string[], cause: RegExp])[] = [
   ["Vare,Kr\nA,5\n", [], /No row has column names.* --column name="HEADING"/],
   ["Title,price\nA,5\n", [], /one of "Title", "price" with --column name="HEADING"/],
   ["name,PRICE NET €\nA,5\n", ["price=2"], /is not in USD.* --column price=""/],
@@ -105,7 +105,7 @@ const refusals: readonly (readonly [file: string, named: readonly string[], caus
   ["name,Offer\nA,5\n", ["price=Offer", "Price="], /names the price twice/],
 ];
 
-for (const [file, named, cause] of refusals)
+for (const [file, named, cause] of columnErrorCases)
   test(`an import whose columns cannot be determined fails with advice on --column: ${cause.source.slice(0, 40)}`, async () => {
-    assert.match(await problemIn(file, ...named), cause);
+    assert.match(await importProblem(file, ...named), cause);
   });

@@ -2,11 +2,11 @@
  * Decides which column of an imported table supplies each item field. If two headings could supply the same field, an
  * error asks the user to choose.
  */
-import { foldHeading, type HeadingMeaning, matchKinds } from "./heading-meaning.ts";
-import { countHeadings, type ItemColumn, itemColumns } from "./item-columns.ts";
-import { columnFlag, columnKey, headingIndexesOf, type NamedColumns } from "./named-columns.ts";
+import { type HeadingMeaning, matchKinds, normalizeHeading } from "./heading-meaning.ts";
+import { type ItemColumn, itemColumns, stocktakeHeadings } from "./item-columns.ts";
+import { columnFlag, columnOptionName, findHeadingIndexes, type NamedColumns } from "./named-columns.ts";
 
-export interface TableStart {
+export interface TableSample {
   readonly headings: readonly string[];
   /** For each heading, the item field that it appears to name, if any. */
   readonly meanings: readonly (HeadingMeaning | undefined)[];
@@ -34,11 +34,11 @@ export interface ColumnChoice {
  * named.
  */
 export function chooseColumns(
-  start: TableStart,
+  start: TableSample,
   named: NamedColumns,
   known: ReadonlyMap<ItemColumn, readonly number[]> = new Map(),
 ): ColumnChoice | string {
-  const table = withProducts(start, named);
+  const table = reinterpretProductColumn(start, named);
   const { headings, meanings } = table;
   const columns = new Map<ItemColumn, number>();
   for (const [column, heading] of named) {
@@ -54,7 +54,7 @@ export function chooseColumns(
     columns.set(column, place);
     taken.add(place);
   }
-  const idPlace = secondaryIdIndex(table);
+  const idPlace = findProductIdColumn(table);
   const free = [...headings.keys()].filter((i) => !taken.has(i) && i !== idPlace);
   const doubts: string[] = [];
   for (const column of Object.keys(itemColumns) as ItemColumn[]) {
@@ -65,17 +65,17 @@ export function chooseColumns(
       column === "quantity"
         ? quantityColumnIndexes(meant, table)
         : column === "sku" && idPlace !== undefined
-          ? meant.filter((i) => saysSku(headings[i]))
+          ? meant.filter((i) => headingMentionsSku(headings[i]))
           : meant;
     const rivals =
       column === "price" ? priceColumnIndexes(places, free, table) : bestMatchingColumns(places, table);
-    const filled = rivals.filter((i) => filledCells(i, table.rows).length > 0);
+    const filled = rivals.filter((i) => nonEmptyCells(i, table.rows).length > 0);
     // A discount column is not used as the price merely because the regular price column is empty.
-    const isDiscount = filled.some((i) => salePrice.test(foldHeading(headings[i] ?? "")));
+    const isDiscount = filled.some((i) => salePricePattern.test(normalizeHeading(headings[i] ?? "")));
     const [chosen, other] = isDiscount ? rivals : filled.length > 0 ? filled : rivals.slice(0, 1);
     if (chosen === undefined) continue;
     if (other !== undefined) return ambiguousColumnMessage(column, [chosen, other], headings);
-    if ((column === "options" || column === "uses") && isProse(chosen, table)) {
+    if ((column === "options" || column === "uses") && isFreeTextColumn(chosen, table)) {
       const heading = headings[chosen] ?? "";
       doubts.push(
         `${JSON.stringify(heading)} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, say ${columnFlag(column, heading)}.`,
@@ -87,7 +87,9 @@ export function chooseColumns(
       doubts.push(
         `${JSON.stringify(headings[chosen])} was read as the ${itemColumns[column][0]}, because the first rows have nothing under ${listHeadings(rivals.filter((i) => i !== chosen).map((i) => headings[i] ?? ""))}.`,
       );
-    const rival = places.find((i) => !rivals.includes(i) && !salePrice.test(foldHeading(headings[i] ?? "")));
+    const rival = places.find(
+      (i) => !rivals.includes(i) && !salePricePattern.test(normalizeHeading(headings[i] ?? "")),
+    );
     if (rival !== undefined && (column === "price" || column === "quantity"))
       doubts.push(
         `${JSON.stringify(headings[chosen])} was read. ${ambiguousColumnMessage(column, [chosen, rival], headings)}`,
@@ -111,18 +113,21 @@ export function chooseColumns(
  * Returns the index of the column that the user has named as `options`, if it has bare values such as `XL` instead of
  * `name=value` pairs.
  */
-export function namedOptionIndex({ headings, rows }: TableStart, named: NamedColumns): number | undefined {
+export function findBareOptionColumn(
+  { headings, rows }: TableSample,
+  named: NamedColumns,
+): number | undefined {
   const place = namedColumnIndex("options", named.get("options") ?? "", headings);
   if (typeof place === "string" || named.get("product")) return undefined;
-  const cells = filledCells(place, rows);
+  const cells = nonEmptyCells(place, rows);
   return cells.length > 0 && !cells.some((cell) => cell.includes("=")) ? place : undefined;
 }
 
-const saysSku = (heading = ""): boolean => /\bsku\b/.test(foldHeading(heading));
+const headingMentionsSku = (heading = ""): boolean => /\bsku\b/.test(normalizeHeading(heading));
 
-function secondaryIdIndex({ headings, meanings }: TableStart): number | undefined {
-  const place = headings.findIndex((heading) => /^product ?id$/.test(foldHeading(heading)));
-  const skus = meanings.filter((meaning, i) => meaning?.column === "sku" && saysSku(headings[i]));
+function findProductIdColumn({ headings, meanings }: TableSample): number | undefined {
+  const place = headings.findIndex((heading) => /^product ?id$/.test(normalizeHeading(heading)));
+  const skus = meanings.filter((meaning, i) => meaning?.column === "sku" && headingMentionsSku(headings[i]));
   return place >= 0 && skus.length > 0 && skus.every((sku) => sku?.match !== "own name") ? place : undefined;
 }
 
@@ -130,30 +135,31 @@ function secondaryIdIndex({ headings, meanings }: TableStart): number | undefine
  * Decides what a `Product` column means. It groups variants only if the file also has options or product-level terms of
  * sale. Otherwise it holds the item names.
  */
-function withProducts(table: TableStart, named: NamedColumns): TableStart {
+function reinterpretProductColumn(table: TableSample, named: NamedColumns): TableSample {
   const hasVariants = table.meanings.some(
     (meaning, i) =>
-      meaning?.column === "productTerms" || (meaning?.column === "options" && !isProse(i, table)),
+      meaning?.column === "productTerms" || (meaning?.column === "options" && !isFreeTextColumn(i, table)),
   );
-  if (hasVariants || named.has("options") || isExport(table)) return table;
+  if (hasVariants || named.has("options") || isBazaarExport(table)) return table;
   const name = { column: "name", match: "other name" } as const;
   return { ...table, meanings: table.meanings.map((one) => (one?.column === "product" ? name : one)) };
 }
 
-const isExport = ({ meanings }: TableStart): boolean => meanings.some((one) => one?.column === "exported");
+const isBazaarExport = ({ meanings }: TableSample): boolean =>
+  meanings.some((one) => one?.column === "exported");
 
 /** Whether a column that should have `name=value` pairs has free text instead, such as a description of an item's uses. */
-function isProse(place: number, table: TableStart): boolean {
+function isFreeTextColumn(place: number, table: TableSample): boolean {
   const pair = table.meanings[place]?.column === "uses" ? /=\s*\d+\s*(?:;|$)/ : /=/;
-  const cells = filledCells(place, table.rows);
-  return !isExport(table) && cells.length > 0 && !cells.some((cell) => pair.test(cell));
+  const cells = nonEmptyCells(place, table.rows);
+  return !isBazaarExport(table) && cells.length > 0 && !cells.some((cell) => pair.test(cell));
 }
 
-const filledCells = (place: number, rows: TableStart["rows"]): readonly string[] =>
+const nonEmptyCells = (place: number, rows: TableSample["rows"]): readonly string[] =>
   rows.map((cells) => cells[place]?.trim() ?? "").filter((cell) => cell !== "");
 
 function namedColumnIndex(column: ItemColumn, heading: string, headings: readonly string[]): number | string {
-  const [place, other] = headingIndexesOf(heading, headings);
+  const [place, other] = findHeadingIndexes(heading, headings);
   if (place !== undefined)
     return other === undefined ? place : ambiguousColumnMessage(column, [place, other], headings);
   if (/^[1-9]\d*$/.test(heading) && Number(heading) <= headings.length) return Number(heading) - 1;
@@ -179,13 +185,14 @@ function ambiguousColumnMessage(
   const both = places.map((i) => `${JSON.stringify(headings[i])} (column ${i + 1})`).join(" and ");
   const flags = places.map((i) => {
     const heading = headings[i] ?? "";
-    const isUnique = headingIndexesOf(heading, headings).length === 1;
-    return isUnique ? columnFlag(column, heading) : `--column ${columnKey(column)}=${i + 1}`;
+    const isUnique = findHeadingIndexes(heading, headings).length === 1;
+    return isUnique ? columnFlag(column, heading) : `--column ${columnOptionName(column)}=${i + 1}`;
   });
   return `Both ${both} may be the ${itemColumns[column][0]}. Choose with ${flags.join(" or ")}, or delete the other.`;
 }
 
-export const isCountHeading = (heading = ""): boolean => countHeadings.includes(foldHeading(heading));
+export const isStocktakeHeading = (heading = ""): boolean =>
+  stocktakeHeadings.includes(normalizeHeading(heading));
 
 /**
  * Of the candidate columns, returns those whose headings match best. A stocktake column such as `counted` loses a tie,
@@ -193,21 +200,21 @@ export const isCountHeading = (heading = ""): boolean => countHeadings.includes(
  */
 function bestMatchingColumns(
   places: readonly number[],
-  { headings, meanings, rows }: TableStart,
+  { headings, meanings, rows }: TableSample,
 ): readonly number[] {
-  const counts = places.filter((i) => isCountHeading(headings[i]));
+  const counts = places.filter((i) => isStocktakeHeading(headings[i]));
   const others = places.filter((i) => !counts.includes(i));
-  const filled = counts.filter((i) => filledCells(i, rows).length > 0);
+  const filled = counts.filter((i) => nonEmptyCells(i, rows).length > 0);
   const ranked = matchKinds.flatMap((match) =>
     [others, filled].map((some) => some.filter((i) => meanings[i]?.match === match)),
   );
   return ranked.find((some) => some.length > 0) ?? counts;
 }
 
-const salePrice = /sales? ?price/;
-const regularPrice = /regul|régul|normal/;
+const salePricePattern = /sales? ?price/;
+const regularPricePattern = /regul|régul|normal/;
 /** Matches headings that contain `price` but do not mean what a customer pays for one unit. */
-const otherPrice = /cost|purchas|wholesale|buy|supplier|vendor|total|date|sales? ?price/;
+const nonSellingPricePattern = /cost|purchas|wholesale|buy|supplier|vendor|total|date|sales? ?price/;
 
 /**
  * Returns the candidate columns for the price. In a shop platform's export, `Sale price` is a discount that few items
@@ -217,42 +224,47 @@ const otherPrice = /cost|purchas|wholesale|buy|supplier|vendor|total|date|sales?
 function priceColumnIndexes(
   places: readonly number[],
   free: readonly number[],
-  table: TableStart,
+  table: TableSample,
 ): readonly number[] {
-  const has = (pattern: RegExp, i: number): boolean => pattern.test(foldHeading(table.headings[i] ?? ""));
-  const hasRegular = places.some((i) => has(regularPrice, i));
-  const best = bestMatchingColumns(hasRegular ? places.filter((i) => !has(salePrice, i)) : places, table);
+  const has = (pattern: RegExp, i: number): boolean =>
+    pattern.test(normalizeHeading(table.headings[i] ?? ""));
+  const hasRegular = places.some((i) => has(regularPricePattern, i));
+  const best = bestMatchingColumns(
+    hasRegular ? places.filter((i) => !has(salePricePattern, i)) : places,
+    table,
+  );
   if (!best.some((i) => has(/sale ?price/, i))) return best;
   const unknown = free.filter((i) => !best.includes(i) && table.meanings[i]?.column !== "priceMinor");
-  return [...best, ...unknown.filter((i) => has(/price\b/, i) && !has(otherPrice, i))];
+  return [...best, ...unknown.filter((i) => has(/price\b/, i) && !has(nonSellingPricePattern, i))];
 }
 
 /**
  * Returns the candidate columns for the quantity. A yes/no column never qualifies. A column that may be yes/no
  * qualifies only if there is no other.
  */
-function quantityColumnIndexes(places: readonly number[], table: TableStart): readonly number[] {
+function quantityColumnIndexes(places: readonly number[], table: TableSample): readonly number[] {
   const counts = places.filter((i) => classifyYesNoColumn(i, table) === "no");
   return counts.length > 0 ? counts : places.filter((i) => classifyYesNoColumn(i, table) === "perhaps");
 }
 
 /** Matches headings such as `In stock`, under which some files have a number of units and others have yes or no. */
-const availability = /^(?:product |item )?(?:in ?stock|on ?hand|(?:stock )?available|auf lager|en stock)$/;
+const availabilityHeadingPattern =
+  /^(?:product |item )?(?:in ?stock|on ?hand|(?:stock )?available|auf lager|en stock)$/;
 
 /** Whether a column whose heading suggests a quantity actually holds yes/no values. */
-function classifyYesNoColumn(place: number, { headings, rows }: TableStart): "yes" | "perhaps" | "no" {
+function classifyYesNoColumn(place: number, { headings, rows }: TableSample): "yes" | "perhaps" | "no" {
   const heading = headings[place] ?? "";
   const isQuestion = heading.includes("?");
-  const cells = filledCells(place, rows);
+  const cells = nonEmptyCells(place, rows);
   if (cells.length > 0 && cells.every((cell) => /^(?:y|n|yes|no)$/i.test(cell))) return "yes";
   // In a stocktake sheet, this column may instead say whether, when or by whom an item was counted.
   if (
-    isCountHeading(heading) &&
+    isStocktakeHeading(heading) &&
     cells.length > 0 &&
     cells.every((cell) => /^\D*$|\d[-/.]\d\d?[-/.]\d/.test(cell))
   )
     return "yes";
-  if (!isQuestion && !availability.test(foldHeading(heading))) return "no";
+  if (!isQuestion && !availabilityHeadingPattern.test(normalizeHeading(heading))) return "no";
   if (cells.some((cell) => /\d/.test(cell) && !/^[01](?:[.,]0{1,2})?$/.test(cell))) return "no";
   if (isQuestion || (cells.length > 0 && cells.every((cell) => /^\p{L}/u.test(cell)))) return "yes";
   return cells.some((cell) => cell.startsWith("1")) ? "perhaps" : "no";

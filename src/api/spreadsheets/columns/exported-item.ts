@@ -8,14 +8,14 @@ import { hash128 } from "../../../lib/hash128.ts";
 import { adjustedUnits, defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
-import { linkCell, linkColumns } from "./link-columns.ts";
-import { fixedTermColumns, flagColumns, termCell } from "./term-columns.ts";
+import { formatLinkCell, linkColumns } from "./link-columns.ts";
+import { fixedSaleTermColumns, flagColumns, formatSaleTermCell } from "./term-columns.ts";
 
 const textFields = ["name", "sku", "title", "topic"] as const;
 export type TextField = (typeof textFields)[number];
 
-const fields = [...textFields, ...fixedTermColumns, ...linkColumns] as const;
-type Field = (typeof fields)[number] | (typeof flagColumns)[number];
+const fingerprintedFields = [...textFields, ...fixedSaleTermColumns, ...linkColumns] as const;
+type Field = (typeof fingerprintedFields)[number] | (typeof flagColumns)[number];
 
 /** In every version of the format, the cell begins with the names of the item's flags. */
 const flagsPattern = new RegExp(`^(?:(?:${flagColumns.join("|")}):)*`);
@@ -54,16 +54,16 @@ function fingerprint(text: string | undefined): string {
 }
 
 /** Builds an item's `as exported` cell. `market` identifies the market. */
-export function describeExported(item: ItemRow, market: string): string {
-  return [...flagColumns.filter((flag) => item.terms?.[flag]), describeFields(item, market)].join(":");
+export function formatExportedCell(item: ItemRow, market: string): string {
+  return [...flagColumns.filter((flag) => item.terms?.[flag]), formatExportedFields(item, market)].join(":");
 }
 
-function describeFields(item: ItemRow, market: string): string {
+function formatExportedFields(item: ItemRow, market: string): string {
   const { links, places } = item;
   const { quantity } = stockAt(item);
   const texts = [
     ...textFields.map((field) => item[field]),
-    ...fixedTermColumns.map((column) => termCell(column, item.terms)),
+    ...fixedSaleTermColumns.map((column) => formatSaleTermCell(column, item.terms)),
   ];
   const parts = [
     fingerprint(market),
@@ -74,31 +74,32 @@ function describeFields(item: ItemRow, market: string): string {
     ...texts.map(fingerprint),
   ];
   if (links === undefined && places === undefined) return ["v1", ...parts].join(":");
-  const linked = linkColumns.map((column) => fingerprint(linkCell(column, links)));
+  const linked = linkColumns.map((column) => fingerprint(formatLinkCell(column, links)));
   const stocks = (places ?? []).map(
     (at) => `/${fingerprint(at.location)}:${at.quantity}:${adjustedUnits(item, at.location)}`,
   );
   return ["v2", ...parts, ...linked].join(":") + stocks.join("");
 }
 
-const pattern = /^v([12]):(\w+):(\d+):(\d+):(\d+):(-?\d+):(\w+(?::\w+){9,13})(\/.*)?$/;
-const placePattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
+const exportedCellPattern = /^v([12]):(\w+):(\d+):(\d+):(\d+):(-?\d+):(\w+(?::\w+){9,13})(\/.*)?$/;
+const locationStockPattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
 
 /**
  * Parses an `as exported` cell. Returns `undefined` if the cell is not in that format, because somebody has edited it.
  */
-export function parseExported(cell: string): ExportedItem | undefined {
+export function parseExportedCell(cell: string): ExportedItem | undefined {
   const [flags = ""] = flagsPattern.exec(cell) ?? [];
   const [, version, market, id, priceMinor, quantity, supplied, texts, others = ""] =
-    pattern.exec(cell.slice(flags.length)) ?? [];
+    exportedCellPattern.exec(cell.slice(flags.length)) ?? [];
   if (texts === undefined) return undefined;
   if (![id, priceMinor, quantity, supplied].every((number) => Number.isSafeInteger(Number(number))))
     return undefined;
   const fingerprints = texts.split(":");
-  if (fingerprints.length !== fields.length - (version === "1" ? linkColumns.length : 0)) return undefined;
+  if (fingerprints.length !== fingerprintedFields.length - (version === "1" ? linkColumns.length : 0))
+    return undefined;
   const places = new Map<string, { readonly quantity: number; readonly supplied: number }>();
   for (const place of others.split("/").slice(1)) {
-    const [, location, quantity, supplied] = placePattern.exec(place) ?? [];
+    const [, location, quantity, supplied] = locationStockPattern.exec(place) ?? [];
     if (location === undefined) return undefined;
     places.set(location, { quantity: Number(quantity), supplied: Number(supplied) });
   }
@@ -117,6 +118,6 @@ export function parseExported(cell: string): ExportedItem | undefined {
     had: (field, text) =>
       field === "hidden" || field === "requiresShipping" || field === "coversBundles"
         ? text === (flags.includes(field) ? "yes" : undefined)
-        : fingerprint(text) === (fingerprints[fields.indexOf(field)] ?? fingerprint(undefined)),
+        : fingerprint(text) === (fingerprints[fingerprintedFields.indexOf(field)] ?? fingerprint(undefined)),
   };
 }

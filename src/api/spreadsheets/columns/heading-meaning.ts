@@ -19,12 +19,12 @@ export interface HeadingMeaning {
 const headingCharactersMax = 100;
 
 /** Matches a bracketed remark in a heading, such as `(EUR)`. */
-const remark = /[([{](.*?)[)\]}]/g;
+const remarkPattern = /[([{](.*?)[)\]}]/g;
 
-const columns = Object.keys(itemColumns) as readonly ItemColumn[];
+const allItemColumns = Object.keys(itemColumns) as readonly ItemColumn[];
 
 /** Normalises a heading to lower-case words. For example, `In_Stock (pcs)` becomes `in stock pcs`. */
-export function foldHeading(heading: string): string {
+export function normalizeHeading(heading: string): string {
   return heading
     .normalize("NFKC")
     .replace(/(?<=\p{Ll})(?=\p{Lu})/gu, " ")
@@ -37,30 +37,32 @@ export function foldHeading(heading: string): string {
 const withoutSpaces = (text: string): string => text.replaceAll(" ", "");
 
 const columnsByName: ReadonlyMap<string, ItemColumn> = new Map(
-  columns.flatMap((column) => itemColumns[column].map((name) => [withoutSpaces(name), column] as const)),
+  allItemColumns.flatMap((column) =>
+    itemColumns[column].map((name) => [withoutSpaces(name), column] as const),
+  ),
 );
 
 /** Finds the column that has this name or alias. */
 export function findColumnByName(name: string): ItemColumn | undefined {
-  return columnsByName.get(withoutSpaces(foldHeading(name)));
+  return columnsByName.get(withoutSpaces(normalizeHeading(name)));
 }
 
-const anyOf = (names: readonly string[]): string => `(?:${withoutSpaces(names.join("|"))})`;
+const alternationPattern = (names: readonly string[]): string => `(?:${withoutSpaces(names.join("|"))})`;
 
 /**
  * For each column that has `columnQualifiers`, builds a pattern that matches one of its names with qualifying words
  * around it, as in `Current stock level`.
  */
-function wordPatterns(currency: string): readonly (readonly [ItemColumn, RegExp])[] {
-  return columns.flatMap((column) => {
+function qualifiedHeadingPatterns(currency: string): readonly (readonly [ItemColumn, RegExp])[] {
+  return allItemColumns.flatMap((column) => {
     const qualifiers = columnQualifiers[column];
     if (qualifiers === undefined) return [];
     const names = itemColumns[column];
     const words = [...qualifiers, ...names.filter((name) => !name.includes(" "))];
     // The number of words is bounded, because names such as `stock` and `stock level` can be split in several ways.
-    const others = `${anyOf(column === "price" ? [...words, currency.toLowerCase()] : words)}{0,4}`;
+    const others = `${alternationPattern(column === "price" ? [...words, currency.toLowerCase()] : words)}{0,4}`;
     const subject = "(?:products?|items?|articles?|variants?|artikel|produkt)?";
-    return [[column, new RegExp(`^${subject}${others}${anyOf(names)}${others}$`)] as const];
+    return [[column, new RegExp(`^${subject}${others}${alternationPattern(names)}${others}$`)] as const];
   });
 }
 
@@ -69,11 +71,11 @@ function wordPatterns(currency: string): readonly (readonly [ItemColumn, RegExp]
  * remark is ignored unless it is part of a known name: `Price (in cents)` is a known name, while `Unit price (EUR)` is
  * read as `unit price`.
  */
-export function headingMeanings(currency: string): (heading: string) => HeadingMeaning | undefined {
-  const patterns = wordPatterns(currency);
+export function createHeadingRecognizer(currency: string): (heading: string) => HeadingMeaning | undefined {
+  const patterns = qualifiedHeadingPatterns(currency);
   return (heading) => {
     if (heading === "" || heading.length > headingCharactersMax) return undefined;
-    const bare = foldHeading(heading.replace(remark, " "));
+    const bare = normalizeHeading(heading.replace(remarkPattern, " "));
     const named = findColumnByName(heading) ?? findColumnByName(bare);
     if (named !== undefined)
       return { column: named, match: bare === itemColumns[named][0] ? "own name" : "other name" };
@@ -86,7 +88,7 @@ export function headingMeanings(currency: string): (heading: string) => HeadingM
  * Returns the bracketed remarks in a heading that are not part of the column's name. Such a remark may change what the
  * column's numbers mean.
  */
-export function remarksOf(heading: string, column: ItemColumn): readonly string[] {
+export function headingRemarks(heading: string, column: ItemColumn): readonly string[] {
   if (findColumnByName(heading) === column) return [];
-  return Array.from(heading.normalize("NFKC").matchAll(remark), ([, text = ""]) => text);
+  return Array.from(heading.normalize("NFKC").matchAll(remarkPattern), ([, text = ""]) => text);
 }

@@ -1,8 +1,8 @@
 /** The columns of an item import file, each with the headings that shop platforms and spreadsheets use for it. */
-import type { TermColumn } from "./term-columns.ts";
+import type { SaleTermColumn } from "./term-columns.ts";
 
 export type ItemColumn =
-  | TermColumn
+  | SaleTermColumn
   | "name"
   | "sku"
   | "title"
@@ -24,9 +24,9 @@ export type ColumnCells = Partial<Record<ItemColumn, string>>;
 export const numberColumns = ["price", "priceMinor", "quantity", "maxPerOrder", "maxPerCustomer"] as const;
 
 /** The headings that a stocktake sheet uses for the number of units found on the shelf. */
-export const countHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
+export const stocktakeHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
 
-/** The accepted headings of each column, normalised by `foldHeading`. The first is the canonical name, which exports write. */
+/** The accepted headings of each column, normalised by `normalizeHeading`. The first is the canonical name, which exports write. */
 export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...string[]]>> = {
   name: [
     "name",
@@ -109,7 +109,7 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
   ],
   quantity: [
     "quantity",
-    ...countHeadings,
+    ...stocktakeHeadings,
     ...[
       "qty",
       "stock",
@@ -163,24 +163,24 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
   currency: ["currency", "währung", "devise", "moneda", "valuta"],
 };
 
-const words = (...lines: readonly string[]): readonly string[] => lines.join(" ").split(" ");
+const splitWords = (...lines: readonly string[]): readonly string[] => lines.join(" ").split(" ");
 
 /**
  * Words that may appear beside a column's name without changing its meaning, as in `Current stock`. A heading with any
  * other word means something else, such as `Units on order`, `Cost price` or `Supplier code`.
  */
 export const columnQualifiers: Readonly<Partial<Record<ItemColumn, readonly string[]>>> = {
-  sku: words("stock number no nr nummer"),
+  sku: splitWords("stock number no nr nummer"),
   price: [
     ...["per unit", "per item", "per piece"],
-    ...words(
+    ...splitWords(
       "regular normal regulärer régulier reguliere current each in",
       "ex excl excluding excluded inc incl including included exkl inkl vat tax gst mwst ht ttc",
     ),
   ],
   quantity: [
     ...["on hand", "in hand", "in stock", "in warehouse", "number in", "number of", "no of"],
-    ...words("current total count counted level physical warehouse lager aktueller disponible"),
+    ...splitWords("current total count counted level physical warehouse lager aktueller disponible"),
   ],
-  currency: words("price code iso"),
+  currency: splitWords("price code iso"),
 };

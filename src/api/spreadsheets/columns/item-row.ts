@@ -3,16 +3,16 @@
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
-import type { Note } from "../cells/file-notes.ts";
+import type { AddRowWarning } from "../cells/file-notes.ts";
 import { shortenText, toSingleLine } from "../cells/fitted-text.ts";
 import { restoreFormulas } from "../cells/formula-text.ts";
 import { type DecimalMark, mayMeanCurrency, readNumber } from "../cells/numbers.ts";
 import { type Pair, readPairs } from "../cells/pair-list.ts";
 import { displayFormatOf, uncomputedFormula, withoutNumberMarker } from "../xlsx/workbook-cells.ts";
-import { type ExportedItem, parseExported } from "./exported-item.ts";
+import { type ExportedItem, parseExportedCell } from "./exported-item.ts";
 import { type ColumnCells, itemColumns } from "./item-columns.ts";
 import { columnFlag } from "./named-columns.ts";
-import { type TermColumn, termColumns } from "./term-columns.ts";
+import { type SaleTermColumn, saleTermColumns } from "./term-columns.ts";
 
 /**
  * The names of an imported item and its product with the shop's code appended, such as `Mug (mug-2)`. They are used if
@@ -117,7 +117,7 @@ export interface ItemFileRow extends RowIdentity {
   /** For a bundle, the names of its component items, with the units of each. */
   readonly uses?: readonly Pair[];
   /** The item's terms of sale, such as limits and sale dates, as text. Numbers are normalised to plain digits. */
-  readonly terms?: Readonly<Partial<Record<TermColumn, string>>>;
+  readonly terms?: Readonly<Partial<Record<SaleTermColumn, string>>>;
   /** The item's state when the file was exported. */
   readonly exported?: ExportedItem;
 }
@@ -144,15 +144,15 @@ const pairCharactersMax = 20_000;
 
 /** Matches UTF-8 text that was at some point wrongly decoded as Windows-1252, and the Unicode replacement character. */
 export const corruptedTextPattern = /[ÃÂ][\u0080-\u00bfŒœŠšŸŽžƒˆ˜–—‘’‚“”„†‡•…‰‹›€™]|â€|\ufffd/;
-const errorText = /^#(?:N\/A|REF!|NAME\?|VALUE!|DIV\/0!|NUM!|NULL!)$/;
+const spreadsheetErrorPattern = /^#(?:N\/A|REF!|NAME\?|VALUE!|DIV\/0!|NUM!|NULL!)$/;
 
 const pairColumns = ["options", "productTerms", "uses"] as const;
 const textColumns = ["name", "sku", "title", "topic", "product", "location", ...pairColumns] as const;
-type Texts = Partial<Record<(typeof textColumns)[number], string>>;
+type RowTexts = Partial<Record<(typeof textColumns)[number], string>>;
 
 /** Returns the row's texts in a form that items accept, or an error message. */
-function readTexts(cells: ColumnCells, note: Note): Texts | string {
-  const texts: Texts = {};
+function readTexts(cells: ColumnCells, note: AddRowWarning): RowTexts | string {
+  const texts: RowTexts = {};
   for (const column of textColumns) {
     const isDescriptive = column === "title" || column === "topic";
     const cell = withoutNumberMarker(cells[column] ?? "").slice(
@@ -161,7 +161,7 @@ function readTexts(cells: ColumnCells, note: Note): Texts | string {
     );
     if (cell === "") continue;
     const about = (): string => `The ${itemColumns[column][0]} ${JSON.stringify(cell.slice(0, 60))}`;
-    if (errorText.test(cell))
+    if (spreadsheetErrorPattern.test(cell))
       return `${about()} is a spreadsheet's error value. Fix the formula in that cell.`;
     const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;
     if (cell.length > most)
@@ -170,7 +170,7 @@ function readTexts(cells: ColumnCells, note: Note): Texts | string {
     if (line !== cell) note(`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`);
     // Some programs export a code as a formula, such as `="00423"`, so that spreadsheets do not convert it to a number.
     const text = restoreFormulas(/^="(.*)"$/.exec(line)?.[1] ?? line).normalize("NFC");
-    const kept = isDescriptive ? shortenWithNote(text, column, note) : text;
+    const kept = isDescriptive ? shortenWithWarning(text, column, note) : text;
     if (corruptedTextPattern.test(kept))
       return `${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
     texts[column] = kept;
@@ -179,7 +179,7 @@ function readTexts(cells: ColumnCells, note: Note): Texts | string {
 }
 
 /** Shortens a text to fit an item's field, with a warning if it was too long. */
-export function shortenWithNote(text: string, what: string, note: Note): string {
+export function shortenWithWarning(text: string, what: string, note: AddRowWarning): string {
   const clean = cleanName(text);
   const short = shortenText(clean);
   if (short === clean) return text;
@@ -203,7 +203,7 @@ export function readItemRow(
   line: number,
   row: RowCells,
   format: RowFormat,
-  note: Note,
+  note: AddRowWarning,
 ): ItemFileRow | string | undefined {
   const { cells } = row;
   if (
@@ -227,8 +227,8 @@ export function readItemRow(
   for (const column of ["price", "priceMinor", "maxPerOrder", "maxPerCustomer"] as const) {
     const cell = cells[column];
     if (!cell) continue;
-    const value = column === "price" ? readPrice(cell, format, note) : numberIn(cell, format, 0);
-    if (typeof value === "string") return wrongNumber(itemColumns[column][0], cell, value);
+    const value = column === "price" ? readPrice(cell, format, note) : readNumberCell(cell, format, 0);
+    if (typeof value === "string") return invalidNumberMessage(itemColumns[column][0], cell, value);
     numbers[column] = value;
   }
   const stocks = readStocks([{ location, cell: cells.quantity ?? "" }, ...row.stores], format, note);
@@ -236,12 +236,12 @@ export function readItemRow(
   const { price, priceMinor = price } = numbers;
   if (price !== undefined && price !== priceMinor)
     return `The row has two different prices. Leave one column out with ${columnFlag("price", "")} or ${columnFlag("priceMinor", "")}, or delete it.`;
-  const terms: Partial<Record<TermColumn, string>> = {};
-  for (const column of termColumns) {
+  const terms: Partial<Record<SaleTermColumn, string>> = {};
+  for (const column of saleTermColumns) {
     const cell = column in numbers ? String(numbers[column as keyof typeof numbers]) : cells[column];
-    if (cell) terms[column] = termText(column, cell, note);
+    if (cell) terms[column] = readSaleTermCell(column, cell, note);
   }
-  const exported = parseExported(cells.exported ?? "");
+  const exported = parseExportedCell(cells.exported ?? "");
   if (cells.exported && exported === undefined)
     return `This row's cell in the column "as exported" was edited, and cannot be read. Export again, or empty this cell if the row is a new item.`;
   return {
@@ -260,7 +260,7 @@ export function readItemRow(
   };
 }
 
-function termText(column: TermColumn, cell: string, note: Note): string {
+function readSaleTermCell(column: SaleTermColumn, cell: string, note: AddRowWarning): string {
   const text = restoreFormulas(toSingleLine(withoutNumberMarker(cell)));
   if (displayFormatOf(cell) !== "date" || (column !== "availableFrom" && column !== "availableUntil"))
     return text;
@@ -272,30 +272,35 @@ function termText(column: TermColumn, cell: string, note: Note): string {
   return `${text} ${column === "availableUntil" ? "23:59:59.999" : "00:00:00"}Z`;
 }
 
-const wrongNumber = (what: string, cell: string, why: string): string =>
+const invalidNumberMessage = (what: string, cell: string, why: string): string =>
   `The ${what} ${JSON.stringify(withoutNumberMarker(cell).slice(0, 60))} ${why}.`;
 
-function numberIn(cell: string, { mark }: RowFormat, decimals: number, currency?: string): number | string {
+function readNumberCell(
+  cell: string,
+  { mark }: RowFormat,
+  decimals: number,
+  currency?: string,
+): number | string {
   const text = withoutNumberMarker(cell);
   return readNumber(text, { mark: text === cell ? mark : ".", decimals, ...(currency && { currency }) });
 }
 
 /** The maximum number of decimal places that shop platforms store for a price. */
-const shopDecimals = 6;
+const shopPriceDecimalsMax = 6;
 
-function readPrice(cell: string, format: RowFormat, note: Note): number | string {
+function readPrice(cell: string, format: RowFormat, note: AddRowWarning): number | string {
   const sign = displayFormatOf(cell);
   if (sign !== "" && sign !== "date" && !mayMeanCurrency(sign, format.currency))
     return `is formatted as ${sign}, but the market's currency is ${format.currency}. Convert it, or change the cell's format`;
-  const price = numberIn(cell, format, format.decimals, format.currency);
+  const price = readNumberCell(cell, format, format.decimals, format.currency);
   if (typeof price === "number" || !format.roundsPrices) return price;
-  const exact = numberIn(cell, format, shopDecimals, format.currency);
+  const exact = readNumberCell(cell, format, shopPriceDecimalsMax, format.currency);
   if (typeof exact === "string") return price;
   note(`The price is rounded to ${format.decimals} decimals.`);
-  return Math.round(exact / 10 ** (shopDecimals - format.decimals));
+  return Math.round(exact / 10 ** (shopPriceDecimalsMax - format.decimals));
 }
 
-export const untrackedNote =
+export const untrackedStockWarning =
   "The file does not count this stock: it gives no number of units. An existing item keeps its quantity, and a new one starts with 0.";
 
 const untrackedPattern = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
@@ -304,24 +309,24 @@ const soldOutPattern = /^(?:out[ _]?of[ _]?stock|sold out)$/i;
 function readStocks(
   cells: RowCells["stores"],
   format: RowFormat,
-  note: Note,
+  note: AddRowWarning,
 ): Pick<ItemFileRow, "quantity" | "stocks"> | string {
   const stocks = new Map<string, FileStock>();
   for (const { location, cell } of cells) {
     if (cell === "") continue;
     if (untrackedPattern.test(cell)) {
-      note(untrackedNote);
+      note(untrackedStockWarning);
       continue;
     }
     let quantity = soldOutPattern.test(cell)
       ? 0
-      : numberIn(format.hasNegativeStocks ? restoreFormulas(cell) : cell, format, 0);
+      : readNumberCell(format.hasNegativeStocks ? restoreFormulas(cell) : cell, format, 0);
     if (quantity === "is negative" && format.hasNegativeStocks) {
       note("A negative quantity is read as 0.");
       quantity = 0;
     }
     if (typeof quantity === "string")
-      return wrongNumber(
+      return invalidNumberMessage(
         "quantity",
         cell,
         location === defaultLocation ? quantity : `at ${JSON.stringify(location)} ${quantity}`,

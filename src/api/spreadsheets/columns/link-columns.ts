@@ -2,33 +2,34 @@
 import type { ItemLinks } from "../../../market/items/item-links.ts";
 import { type Pair, writePairs } from "../cells/pair-list.ts";
 import { itemColumns } from "./item-columns.ts";
-import { termCell, termColumns } from "./term-columns.ts";
+import { formatSaleTermCell, saleTermColumns } from "./term-columns.ts";
 
 export const linkColumns = ["product", "options", "productTerms", "uses"] as const;
 
 export type LinkColumn = (typeof linkColumns)[number];
 
 /** Formats `name=value` pairs as one cell. Returns `undefined` if there are none. */
-export const pairsCell = (pairs: readonly Pair[] = []): string | undefined => writePairs(pairs) || undefined;
+export const formatPairsCell = (pairs: readonly Pair[] = []): string | undefined =>
+  writePairs(pairs) || undefined;
 
 /**
  * Formats the cell of one column that links an item to its product or its bundle components. Returns `undefined` for an
  * empty cell.
  */
-export function linkCell(column: LinkColumn, links: ItemLinks | undefined): string | undefined {
+export function formatLinkCell(column: LinkColumn, links: ItemLinks | undefined): string | undefined {
   switch (column) {
     case "product":
       return links?.product?.name;
     case "options":
-      return pairsCell(links?.product?.options);
+      return formatPairsCell(links?.product?.options);
     case "productTerms":
-      return pairsCell(
-        termColumns.flatMap((term) => {
-          const value = termCell(term, links?.product?.terms);
+      return formatPairsCell(
+        saleTermColumns.flatMap((term) => {
+          const value = formatSaleTermCell(term, links?.product?.terms);
           return value === undefined ? [] : [{ name: itemColumns[term][0], value }];
         }),
       );
     case "uses":
-      return pairsCell(links?.uses?.map(({ name = "", units }) => ({ name, value: String(units) })));
+      return formatPairsCell(links?.uses?.map(({ name = "", units }) => ({ name, value: String(units) })));
   }
 }

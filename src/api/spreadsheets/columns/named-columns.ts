@@ -2,7 +2,7 @@
  * The user's own mapping of headings to item fields, as in `--column price="Regular price"`, for files whose headings
  * are not recognised.
  */
-import { findColumnByName, foldHeading } from "./heading-meaning.ts";
+import { findColumnByName, normalizeHeading } from "./heading-meaning.ts";
 import { type ItemColumn, itemColumns } from "./item-columns.ts";
 
 /**
@@ -12,14 +12,14 @@ import { type ItemColumn, itemColumns } from "./item-columns.ts";
 export type NamedColumns = ReadonlyMap<ItemColumn, string>;
 
 /** The column's name as one word of a command line: `max-per-order`. */
-export const columnKey = (column: ItemColumn): string => itemColumns[column][0].replaceAll(" ", "-");
+export const columnOptionName = (column: ItemColumn): string => itemColumns[column][0].replaceAll(" ", "-");
 
 /**
  * Formats the `--column` option that maps a heading to this column, for use in messages. Without `heading`, it shows a
  * placeholder.
  */
 export function columnFlag(column: ItemColumn, heading = "HEADING"): string {
-  return `--column ${columnKey(column)}=${JSON.stringify(heading)}`;
+  return `--column ${columnOptionName(column)}=${JSON.stringify(heading)}`;
 }
 
 /**
@@ -32,7 +32,7 @@ export function readNamedColumns(texts: readonly string[]): NamedColumns | strin
     const [, name = "", heading = ""] = /^([^=]*)=(.*)$/s.exec(text) ?? [];
     const column = findColumnByName(name);
     if (column === undefined) {
-      const known = (Object.keys(itemColumns) as ItemColumn[]).map(columnKey).join(", ");
+      const known = (Object.keys(itemColumns) as ItemColumn[]).map(columnOptionName).join(", ");
       return `column must be NAME=HEADING, such as price="Regular price", where NAME is one of ${known}; got ${JSON.stringify(text.slice(0, 60))}`;
     }
     if (named.has(column)) return `column names the ${itemColumns[column][0]} twice; name it once`;
@@ -42,11 +42,11 @@ export function readNamedColumns(texts: readonly string[]): NamedColumns | strin
 }
 
 /** The indexes of the headings that match exactly or, if none does, that differ only in case and punctuation. */
-export function headingIndexesOf(heading: string, headings: readonly string[]): readonly number[] {
+export function findHeadingIndexes(heading: string, headings: readonly string[]): readonly number[] {
   const where = (form: (text: string) => string): readonly number[] => {
     const wanted = form(heading);
     return wanted === "" ? [] : headings.flatMap((one, i) => (form(one) === wanted ? [i] : []));
   };
   const exact = where((text) => text);
-  return exact.length > 0 ? exact : where(foldHeading);
+  return exact.length > 0 ? exact : where(normalizeHeading);
 }

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openItemFile } from "../item-file.ts";
-import { readFile, rowsOf } from "../read-file.test-support.ts";
+import { collectRows, summarizeFile } from "../read-file.test-support.ts";
 
-async function termsOf(text: string): Promise<readonly unknown[]> {
+async function importedSaleTerms(text: string): Promise<readonly unknown[]> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2 }, async () => {});
   assert.ok(!("problem" in file));
-  return rowsOf(file).flatMap((row) => ("name" in row ? [row.terms] : []));
+  return collectRows(file).flatMap((row) => ("name" in row ? [row.terms] : []));
 }
 
-const retired = { retired: "yes" };
+const retiredTerms = { retired: "yes" };
 
 test('a column such as "active" or "Status" can retire an imported item, but never puts an item back on sale', async () => {
   for (const [heading, off, on] of [
@@ -18,15 +18,19 @@ test('a column such as "active" or "Status" can retire an imported item, but nev
     ["is_disabled", "1", "0"],
     ["Status", "Draft", "active"],
   ])
-    assert.deepEqual(await termsOf(`name,${heading}\nA,${off}\nB,${on}`), [retired, undefined], heading);
+    assert.deepEqual(
+      await importedSaleTerms(`name,${heading}\nA,${off}\nB,${on}`),
+      [retiredTerms, undefined],
+      heading,
+    );
 });
 
 test("a selling restriction in a Shopify or WooCommerce product row applies to all of the product's variants", async () => {
   const shopify = "Handle,Title,Option1 Value,Published,Status\ntop,Top,S,FALSE,active\ntop,,M,,";
-  assert.deepEqual(await termsOf(shopify), [retired, retired]);
+  assert.deepEqual(await importedSaleTerms(shopify), [retiredTerms, retiredTerms]);
   const woo =
     "ID,Type,Name,Regular price,Parent,Sold individually?\n1,variable,Top,,,1\n2,variation,Top S,5,id:1,0\n3,simple,Hat,5,,0";
-  assert.deepEqual(await termsOf(woo), [
+  assert.deepEqual(await importedSaleTerms(woo), [
     { maxPerOrder: "1", requiresShipping: "yes" },
     { requiresShipping: "yes" },
   ]);
@@ -41,7 +45,7 @@ test("a selling restriction that the import cannot apply, such as a minimum orde
     ["max_cart_qty", "0", "2"],
     ["In stock?", "1", "0"],
   ]) {
-    const { rows, warnings } = await readFile(`name,${heading}\nA,${free}\nB,${cell}`, { namedColumns });
+    const { rows, warnings } = await summarizeFile(`name,${heading}\nA,${free}\nB,${cell}`, { namedColumns });
     assert.deepEqual(rows, ["A", "B"]);
     assert.match(warnings.join(), /^3: .* may restrict selling/, heading);
   }

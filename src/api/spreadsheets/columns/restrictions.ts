@@ -3,13 +3,13 @@
  * imported or reported in a warning. They can only add a restriction, so importing an old file cannot put a retired
  * item back on sale.
  */
-import type { Note } from "../cells/file-notes.ts";
+import type { AddRowWarning } from "../cells/file-notes.ts";
 import { noPattern, yesPattern } from "../cells/yes-no.ts";
-import { foldHeading } from "./heading-meaning.ts";
+import { normalizeHeading } from "./heading-meaning.ts";
 import type { ColumnCells } from "./item-columns.ts";
 import { columnFlag, type NamedColumns } from "./named-columns.ts";
 
-interface Rule {
+interface RestrictionRule {
   /** Matches the heading in lower case, without spaces. */
   readonly heading: RegExp;
   /** Matches the cell values that mean "no restriction". */
@@ -24,37 +24,38 @@ interface Rule {
 
 const headingPattern = (names: string): RegExp =>
   new RegExp(`^(?:product|variant|item)?(?:is)?(?:${names})$`);
-const eitherPattern = (pattern: RegExp, words: string): RegExp =>
+const extendPattern = (pattern: RegExp, words: string): RegExp =>
   new RegExp(`${pattern.source}|^(?:${words})$`, "i");
-const retiringCells = (cell: RegExp): NonNullable<Rule["read"]> => ({
+const retireOnMatch = (cell: RegExp): NonNullable<RestrictionRule["read"]> => ({
   cell,
   column: "retired",
   value: "yes",
 });
-const onSale = eitherPattern(
+const onSalePattern = extendPattern(
   yesPattern,
   "active|enabled|publish(?:ed)?|public|visible|live|available|in[ _]?stock|both|catalog, search",
 );
-const offSale = "draft|inactive|disabled|archived|discontinued|unpublished|private|proposed|rejected|deleted";
+const offSaleWords =
+  "draft|inactive|disabled|archived|discontinued|unpublished|private|proposed|rejected|deleted";
 
 /** The first rule that matches a heading applies. */
-const rules: readonly Rule[] = [
+const restrictionRules: readonly RestrictionRule[] = [
   {
     heading: headingPattern(
       "active|enabled|visible|published(?:ononlinestore)?|(?:available)?forsale|sellable|allowpurchases|aktiv|sichtbar|veröffentlicht|actif|publié|activo|publicado|attivo|pubblicato",
     ),
-    free: onSale,
-    read: retiringCells(eitherPattern(noPattern, offSale)),
+    free: onSalePattern,
+    read: retireOnMatch(extendPattern(noPattern, offSaleWords)),
   },
   {
-    heading: headingPattern(`${offSale}|notforsale|inaktiv|gesperrt`),
+    heading: headingPattern(`${offSaleWords}|notforsale|inaktiv|gesperrt`),
     free: noPattern,
-    read: retiringCells(yesPattern),
+    read: retireOnMatch(yesPattern),
   },
   {
     heading: headingPattern("(?:post)?status|statut"),
-    free: onSale,
-    read: retiringCells(new RegExp(`^(?:${offSale})$`, "i")),
+    free: onSalePattern,
+    read: retireOnMatch(new RegExp(`^(?:${offSaleWords})$`, "i")),
   },
   {
     heading: headingPattern(
@@ -66,11 +67,11 @@ const rules: readonly Rule[] = [
   {
     heading:
       /visibili[td]|sichtbarkeit|availab(?:lefor|ility)|^(?:is)?(?:available|instock|enstock|eninventario|existencias|vorrätig|stockstatus|online|activeonline)$/,
-    free: eitherPattern(onSale, "[1-9][\\d.,]*"),
+    free: extendPattern(onSalePattern, "[1-9][\\d.,]*"),
   },
   {
     heading: /^min.*(?:order|purchase|cart|sale)|^minimalquantity|^moq$|mindestbestell|^qtyincrements/,
-    free: eitherPattern(noPattern, "1(?:[.,]0+)?"),
+    free: extendPattern(noPattern, "1(?:[.,]0+)?"),
   },
   {
     heading:
@@ -79,7 +80,7 @@ const rules: readonly Rule[] = [
   },
 ];
 
-export interface Restriction extends Pick<Rule, "free" | "read"> {
+export interface Restriction extends Pick<RestrictionRule, "free" | "read"> {
   readonly place: number;
   readonly heading: string;
 }
@@ -91,8 +92,8 @@ export function findRestrictions(
   named: NamedColumns,
 ): readonly Restriction[] {
   return headings.flatMap((heading, place) => {
-    const key = foldHeading(heading.slice(0, 100).replace(/\(.*\)/, "")).replaceAll(" ", "");
-    const rule = used.includes(place) ? undefined : rules.find((one) => one.heading.test(key));
+    const key = normalizeHeading(heading.slice(0, 100).replace(/\(.*\)/, "")).replaceAll(" ", "");
+    const rule = used.includes(place) ? undefined : restrictionRules.find((one) => one.heading.test(key));
     if (rule === undefined) return [];
     const { free, read } = rule;
     return [
@@ -105,10 +106,10 @@ export function findRestrictions(
  * Reads a record's restriction columns, and returns the values that they set (`retired`, `maxPerOrder`), which override
  * the record's own cells.
  */
-export function restrictedCells(
+export function applyRestrictions(
   record: readonly string[],
   restrictions: readonly Restriction[],
-  note: Note,
+  note: AddRowWarning,
 ): ColumnCells {
   const cells: ColumnCells = {};
   for (const { place, heading, free, read } of restrictions) {

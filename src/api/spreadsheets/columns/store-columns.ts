@@ -9,11 +9,11 @@ export interface FileLocation {
   readonly sells?: boolean;
 }
 
-export function storeHeading({ name, sells }: FileLocation): string {
+export function formatLocationHeading({ name, sells }: FileLocation): string {
   return `${sells === false ? "not for sale" : "quantity"} @ ${name}`;
 }
 
-export function storeOf(heading: string): FileLocation | undefined {
+export function parseLocationHeading(heading: string): FileLocation | undefined {
   const [, aside, name] =
     /^(?:quantity|available|counted|on[ _]?hand|(not[ _]for[ _]sale))[ _]?@[ _]?(.+)$/is.exec(heading) ?? [];
   return name === undefined ? undefined : { name: restoreFormulas(name), ...(aside && { sells: false }) };

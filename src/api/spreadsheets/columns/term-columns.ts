@@ -5,7 +5,7 @@ import type { ItemTerms } from "../../../market/items/item-terms.ts";
  * Every item export has these columns. The `as exported` cell holds a fingerprint of each, so this list must not
  * change.
  */
-export const fixedTermColumns = [
+export const fixedSaleTermColumns = [
   "retired",
   "maxPerOrder",
   "maxPerCustomer",
@@ -17,12 +17,12 @@ export const fixedTermColumns = [
 /** An export has each of these columns only if some item needs it. */
 export const flagColumns = ["hidden", "requiresShipping", "coversBundles"] as const;
 
-export const termColumns = [...fixedTermColumns, ...flagColumns] as const;
+export const saleTermColumns = [...fixedSaleTermColumns, ...flagColumns] as const;
 
-export type TermColumn = (typeof termColumns)[number];
+export type SaleTermColumn = (typeof saleTermColumns)[number];
 
 /** Formats one of an item's terms of sale as a cell. Returns `undefined` for an empty cell. */
-export function termCell(column: TermColumn, terms: ItemTerms | undefined): string | undefined {
+export function formatSaleTermCell(column: SaleTermColumn, terms: ItemTerms | undefined): string | undefined {
   const value = terms?.[column];
   if (value === undefined) return undefined;
   if (column === "availableFrom" || column === "availableUntil") return new Date(Number(value)).toISOString();

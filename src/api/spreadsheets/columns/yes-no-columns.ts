@@ -4,21 +4,21 @@
  */
 import { noPattern, yesPattern } from "../cells/yes-no.ts";
 import { listHeadings } from "./column-choice.ts";
-import { shelfHeadings } from "./quantity-meaning.ts";
+import { readOnlyStockHeadings } from "./quantity-meaning.ts";
 import type { Restriction } from "./restrictions.ts";
 
 /** These words identify a yes/no column, but are never interpreted: some mean yes in one language and no in another. */
-const otherWords =
+const foreignYesNoPattern =
   /^(?:f|on|off|nee|waar|onwaar|nej|nei|sant|falskt|kyllä|ei|sì|sim|não|nao|verdadeiro|tak|nie|prawda|fałsz|ano|áno|ne|igen|nem|da|nu|evet|hayır|ya|tidak|có|không|да|нет|не|так|ні|истина|ложь|ναι|όχι|כן|לא|نعم|لا|是|否|はい|いいえ|예|아니요|[✓✔✗✘×○])$/iu;
 
 /** These letters mean yes beside `N` or `F`, but alone they may be sizes. */
-const initials = /^[ost]$/i;
+const ambiguousYesLetters = /^[ost]$/i;
 
 /** Matches the headings of shop platforms' yes/no columns that have no bearing on whether an item is for sale. */
-const shopSettings =
+const harmlessShopHeadings =
   /featured|review|at?tribut|tax|gift|image|position|sort|weight|grams|backorder|config|decimal|increments|google|ship|on sale|condition|alert|modifier|markdown/i;
 
-export class YesNoColumns {
+export class YesNoColumnDetector {
   readonly #headings: readonly string[];
   readonly #isShopFile: boolean;
   /** The indexes of the columns that have contained only yes and no so far, each with up to two of its values. */
@@ -29,7 +29,9 @@ export class YesNoColumns {
     this.#headings = headings;
     this.#isShopFile = isShopFile;
     for (const [place, heading] of headings.entries()) {
-      const isKnown = isShopFile ? shopSettings.test(heading) : shelfHeadings.some((one) => one === heading);
+      const isKnown = isShopFile
+        ? harmlessShopHeadings.test(heading)
+        : readOnlyStockHeadings.some((one) => one === heading);
       if (!isKnown) this.#candidates.set(place, new Set());
     }
     for (const { place } of restrictions) this.#candidates.delete(place);
@@ -38,14 +40,14 @@ export class YesNoColumns {
   survey(record: readonly string[]): void {
     for (const [place, cell] of record.entries()) {
       const values = this.#candidates.get(place);
-      if (cell === "" || values === undefined || initials.test(cell)) continue;
-      if (!(yesPattern.test(cell) || noPattern.test(cell) || otherWords.test(cell)))
+      if (cell === "" || values === undefined || ambiguousYesLetters.test(cell)) continue;
+      if (!(yesPattern.test(cell) || noPattern.test(cell) || foreignYesNoPattern.test(cell)))
         this.#candidates.delete(place);
       else if (values.size < 2) values.add(cell);
     }
   }
 
-  #saysYesOrNo(place: number): boolean {
+  #isYesNoColumn(place: number): boolean {
     const [first, second] = this.#candidates.get(place) ?? [];
     // Shop platforms fill unused numeric columns with 0 or 1, so a column with only one such value is not a yes/no
     // column.
@@ -53,7 +55,7 @@ export class YesNoColumns {
   }
 
   warnings(isIgnored: (place: number) => boolean): readonly string[] {
-    const unread = this.#headings.filter((_, place) => this.#saysYesOrNo(place) && isIgnored(place));
+    const unread = this.#headings.filter((_, place) => this.#isYesNoColumn(place) && isIgnored(place));
     if (unread.length === 0) return [];
     return [
       `These yes/no columns were not read: ${listHeadings(unread)}. If one says which items are for sale, name it "active", and write yes or no in it.`,

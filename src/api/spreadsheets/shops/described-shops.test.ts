@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readFile } from "../read-file.test-support.ts";
+import { summarizeFile } from "../read-file.test-support.ts";
 
-const files: readonly (readonly [format: string, lines: readonly string[], rows: readonly string[]])[] = [
+const shopFileCases: readonly (readonly [
+  format: string,
+  lines: readonly string[],
+  rows: readonly string[],
+])[] = [
   [
     "etsy",
     [
@@ -104,22 +108,22 @@ const files: readonly (readonly [format: string, lines: readonly string[], rows:
   ),
 ];
 
-for (const [format, lines, rows] of files)
+for (const [format, lines, rows] of shopFileCases)
   test(`a shop platform's export is recognised by its headings, and gives the expected items: ${format}, ${lines[0]?.slice(0, 20)}`, async () => {
-    const read = await readFile(lines.join("\n"));
+    const read = await summarizeFile(lines.join("\n"));
     assert.deepEqual([read.format, read.rows], [format, rows]);
   });
 
 test("importing a shop's export drops a sku that is too long, and numbers two options that have the same name", async () => {
   const headings = "Handle,SKU,Name,Sold by weight,Option 1 name,Option 1 value,Option 2 name,Option 2 value";
-  const { rows, warnings } = await readFile(`${headings}\nrug,${"x".repeat(65)},Rug,N,Size,2,Size,3`);
+  const { rows, warnings } = await summarizeFile(`${headings}\nrug,${"x".repeat(65)},Rug,N,Size,2,Size,3`);
   assert.deepEqual(rows, ["Rug - 2 / 3 of Rug (Size=2; Size 2=3)"]);
   assert.match(warnings.join(), /sku is too long/);
 });
 
 test("a variant finds its product by handle in any Unicode normal form, and causes a warning if no product has its handle", async () => {
   const read = (handle: string) =>
-    readFile(
+    summarizeFile(
       [
         "Handle,SKU,Name,Sold by weight,Option 1 name,Option 1 value,Track stock,Price [Quay],In stock [Quay]",
         "thé,A1,Tea,N,Size,S,Y,2.50,4",
@@ -135,7 +139,7 @@ test("a Wix variant's surcharge is added to its product's price, unless either h
   const priced = async (price: string, surcharge: string): Promise<string> => {
     const headings = "handleId,fieldType,name,price,surcharge,productOptionName1,productOptionDescription1";
     return (
-      await readFile(`${headings}\np,Product,Cap,${price},,Size,S\np,Variant,,,${surcharge},,S`)
+      await summarizeFile(`${headings}\np,Product,Cap,${price},,Size,S\np,Variant,,,${surcharge},,S`)
     ).rows.join();
   };
   for (const surcharge of ["2", "$2.00", "+$2"])

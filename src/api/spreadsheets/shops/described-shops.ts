@@ -7,7 +7,7 @@
 import { noPattern } from "../cells/yes-no.ts";
 import type { ItemColumn } from "../columns/item-columns.ts";
 import { LayoutReader, type RowLayout } from "./row-layout.ts";
-import { type ShopFormat, shippingOfType } from "./shop-format.ts";
+import { requiresShippingFromType, type ShopFormat } from "./shop-format.ts";
 
 interface ShopDescription
   extends RowLayout,
@@ -20,12 +20,12 @@ interface ShopDescription
   readonly dropped?: Readonly<Partial<Record<ItemColumn, RegExp>>>;
 }
 
-export function formatOf(description: ShopDescription): ShopFormat {
+export function createShopFormat(description: ShopDescription): ShopFormat {
   const { tracking = [], stores, remark, dropped = {} } = description;
   return {
     ...description,
     values: {
-      ...(description.columns.requiresShipping && { requiresShipping: shippingOfType }),
+      ...(description.columns.requiresShipping && { requiresShipping: requiresShippingFromType }),
       ...Object.fromEntries(
         Object.entries(dropped).map(([column, part]) => [column, (cell: string) => cell.replace(part, "")]),
       ),
@@ -38,15 +38,15 @@ export function formatOf(description: ShopDescription): ShopFormat {
 }
 
 /** Builds the heading pairs for options 1, 2 and so on, by replacing `#` in `name` and `value` with each number. */
-export const numberedHeadings = (
+export const numberedOptionHeadings = (
   name: string,
   value: string,
   numbers = [..."123456"],
 ): NonNullable<RowLayout["options"]> => numbers.map((n) => [name.replace("#", n), value.replace("#", n)]);
 
-const bundle = "it is a bundle or lists a part of one";
+const bundleSkipReason = "it is a bundle or lists a part of one";
 
-const descriptions: readonly ShopDescription[] = [
+const shopDescriptions: readonly ShopDescription[] = [
   {
     name: "etsy",
     hasNoIds: true,
@@ -69,7 +69,7 @@ const descriptions: readonly ShopDescription[] = [
     dropped: { topic: /;.*/s },
     handle: ["handleId", "handle"],
     isProduct: [/^product$/i, "fieldType"],
-    options: numberedHeadings("productOptionName#", "productOptionDescription#"),
+    options: numberedOptionHeadings("productOptionName#", "productOptionDescription#"),
     hasChoices: [/./, "productOptionName1"],
     surcharge: "surcharge",
     discounts: ["discountValue"],
@@ -88,7 +88,7 @@ const descriptions: readonly ShopDescription[] = [
     },
     dropped: { topic: /^\/|,.*/gs },
     handle: ["Product ID [Non Editable]"],
-    options: numberedHeadings("Option Name #", "Option Value #"),
+    options: numberedOptionHeadings("Option Name #", "Option Value #"),
     discounts: ["Sale Price"],
   },
   {
@@ -133,9 +133,13 @@ const descriptions: readonly ShopDescription[] = [
     columns: { name: ["name"], topic: ["product_category", "type"], price: ["retail_price"] },
     stores: /^inventory[_ ](.+)$/i,
     handle: ["handle"],
-    options: numberedHeadings("variant_option_#_name", "variant_option_#_value", ["one", "two", "three"]),
+    options: numberedOptionHeadings("variant_option_#_name", "variant_option_#_value", [
+      "one",
+      "two",
+      "three",
+    ]),
     tracking: ["track_inventory"],
-    skipped: { [bundle]: [/./, "composite_sku"] },
+    skipped: { [bundleSkipReason]: [/./, "composite_sku"] },
   },
   {
     name: "loyverse",
@@ -145,10 +149,10 @@ const descriptions: readonly ShopDescription[] = [
     stores: /^in[ _]?stock[ _]?\[(.+)\]$/i,
     dropped: { price: /^variable$/i },
     handle: ["Handle"],
-    options: numberedHeadings("Option # name", "Option # value"),
+    options: numberedOptionHeadings("Option # name", "Option # value"),
     tracking: ["Track stock"],
     skipped: {
-      [bundle]: [/./, "SKU of included item"],
+      [bundleSkipReason]: [/./, "SKU of included item"],
       "it is sold by weight": [/^[yt1]/i, "Sold by weight"],
     },
   },
@@ -161,9 +165,9 @@ const descriptions: readonly ShopDescription[] = [
       "Variant Option # Value": ["Option # Value"],
     },
     handle: ["Product Handle"],
-    options: numberedHeadings("Variant Option # Name", "Variant Option # Value"),
+    options: numberedOptionHeadings("Variant Option # Name", "Variant Option # Value"),
     tracking: ["Variant Manage Inventory"],
   },
 ];
 
-export const describedShops: readonly ShopFormat[] = descriptions.map(formatOf);
+export const describedShops: readonly ShopFormat[] = shopDescriptions.map(createShopFormat);

@@ -3,16 +3,16 @@
  * `sku=A,size=S|sku=B,size=M`, and each variant also has its own row. A row with a store view is only a translation of
  * another row.
  */
-import type { Note } from "../cells/file-notes.ts";
+import type { AddRowWarning } from "../cells/file-notes.ts";
 import {
-  noteOtherPrice,
   parseIntegerCell,
+  requiresShippingFromType,
   retiredCellConverter,
   type ShopFormat,
   type ShopItem,
   type ShopReader,
   type ShopRow,
-  shippingOfType,
+  warnAboutIgnoredPrice,
 } from "./shop-format.ts";
 
 function createReader(): ShopReader {
@@ -40,7 +40,7 @@ function createReader(): ShopReader {
       if (type === "configurable") return "it is a product, whose variants are the items";
       if (type === "grouped") return "it only groups other items";
       if (type === "bundle") return "it is a bundle whose parts the buyer chooses";
-      if (cells.price !== row("special_price")) noteOtherPrice(row, note, "special_price");
+      if (cells.price !== row("special_price")) warnAboutIgnoredPrice(row, note, "special_price");
       const variant = variants.get(id);
       return { id, ...(variant && { variant }) };
     },
@@ -53,7 +53,7 @@ function createReader(): ShopReader {
  */
 const zeroIfOutOfStock =
   (status: string) =>
-  (cell: string, row: ShopRow, note: Note): string => {
+  (cell: string, row: ShopRow, note: AddRowWarning): string => {
     if (row(status) === "" || parseIntegerCell(row(status)) !== 0 || !/[1-9]/.test(cell)) return cell;
     note(`The quantity is read as 0, because ${JSON.stringify(status)} says that it is out of stock.`);
     return "0";
@@ -76,7 +76,7 @@ export const magentoCatalog: ShopFormat = {
     topic: (cell) => (cell.split(/[,|]/, 1)[0] ?? "").replace(/^.*\//s, ""),
     quantity: zeroIfOutOfStock("is_in_stock"),
     retired: retiredCellConverter([1], [0, 2]),
-    requiresShipping: shippingOfType,
+    requiresShipping: requiresShippingFromType,
   },
   applies: ["is_in_stock"],
   open: createReader,

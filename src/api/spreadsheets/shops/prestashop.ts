@@ -2,22 +2,22 @@
  * Reads PrestaShop's product files: its import template, and the export of its product list. Neither contains variants
  * (PrestaShop's "combinations").
  */
-import { noteOtherPrice, retiredCellConverter, type ShopFormat } from "./shop-format.ts";
+import { retiredCellConverter, type ShopFormat, warnAboutIgnoredPrice } from "./shop-format.ts";
 
-const prices = [
+const priceHeadings = [
   ...["Price tax excluded", "Price tax included", "Price tax excluded or Price tax included"],
   ...["Price (tax excl.)", "Price (tax incl.)"],
 ];
 
 export const prestaShop: ShopFormat = {
   name: "prestashop",
-  signs: ["Name", "Active (0/1)|Product ID", prices.join("|")],
+  signs: ["Name", "Active (0/1)|Product ID", priceHeadings.join("|")],
   columns: {
     name: ["Name"],
     sku: ["Reference"],
     title: ["Description", "Summary", "Short description"],
     topic: ["Categories (x,y,z...)", "Category"],
-    price: prices,
+    price: priceHeadings,
     quantity: ["Quantity"],
     retired: ["Active (0/1)"],
   },
@@ -28,7 +28,7 @@ export const prestaShop: ShopFormat = {
   roundsPrices: true,
   open: () => ({
     item(row, _, note) {
-      noteOtherPrice(row, note, "Discount amount", "Discount percent");
+      warnAboutIgnoredPrice(row, note, "Discount amount", "Discount percent");
       return { id: row("Product ID", "ID") };
     },
   }),

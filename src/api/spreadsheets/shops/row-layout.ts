@@ -4,26 +4,26 @@
  */
 
 import { foldName } from "../../../market/values/names.ts";
-import type { Note } from "../cells/file-notes.ts";
+import type { AddRowWarning } from "../cells/file-notes.ts";
 import { toSingleLine } from "../cells/fitted-text.ts";
-import { decimalMarkIn, readNumber, stripNumberFormatting } from "../cells/numbers.ts";
+import { detectCellDecimalMark, readNumber, stripNumberFormatting } from "../cells/numbers.ts";
 import { type Pair, readPairs } from "../cells/pair-list.ts";
-import { integerId } from "../cells/spoiled-codes.ts";
+import { stripIdDecimals } from "../cells/spoiled-codes.ts";
 import { noPattern } from "../cells/yes-no.ts";
 import { nameKey } from "../columns/exported-item.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
-import { untrackedNote } from "../columns/item-row.ts";
+import { untrackedStockWarning } from "../columns/item-row.ts";
 import { displayFormatOf, numberCell, withoutNumberMarker } from "../xlsx/workbook-cells.ts";
 import {
-  noteOtherPrice,
   parseIntegerCell,
   type ShopItem,
   type ShopReader,
   type ShopRow,
+  warnAboutIgnoredPrice,
 } from "./shop-format.ts";
 
 /** A condition on a row. It is true if the cell under one of the headings matches the pattern. */
-type Condition = readonly [cell: RegExp, ...headings: string[]];
+type RowCondition = readonly [cell: RegExp, ...headings: string[]];
 
 export interface RowLayout {
   /**
@@ -34,16 +34,16 @@ export interface RowLayout {
   /** The column in which a variant gives the sku, id or name of its product. */
   readonly parent?: readonly string[];
   /** Matches rows that belong to the product of the previous row, whatever their name and handle are. */
-  readonly isChild?: Condition;
+  readonly isChild?: RowCondition;
   /** Matches product rows, whose option columns list all available choices instead of one variant's values. */
-  readonly isProduct?: Condition;
+  readonly isProduct?: RowCondition;
   /**
    * For each option, the headings of its name column and its value column. If no row gives the option's name, the
    * heading of the value column is used as the name.
    */
   readonly options?: readonly (readonly [name: string, value: string])[];
   /** A column that has all of a variant's options in one cell. The pattern captures each option's name and value. */
-  readonly optionList?: Condition;
+  readonly optionList?: RowCondition;
   /** A column with further options, written like `size=42; color=red` or `XL`. */
   readonly optionCell?: readonly string[];
   /** The column with the amount that a variant adds to its product's price. */
@@ -55,18 +55,22 @@ export interface RowLayout {
   readonly tracking?: readonly string[];
   readonly discounts?: readonly string[];
   /** The conditions under which rows are skipped, keyed by the reason. */
-  readonly skipped?: Readonly<Record<string, Condition>>;
+  readonly skipped?: Readonly<Record<string, RowCondition>>;
   /** Matches rows of products that have variants which the file does not list as rows. */
-  readonly hasChoices?: Condition;
+  readonly hasChoices?: RowCondition;
 }
 
-const keyOf = (text: string): string => nameKey(toSingleLine(text));
+const productKey = (text: string): string => nameKey(toSingleLine(text));
 
-const matchesCondition = (row: ShopRow, [cell, ...headings]: Condition | [] = []): boolean =>
+const matchesCondition = (row: ShopRow, [cell, ...headings]: RowCondition | [] = []): boolean =>
   cell?.test(row(...headings)) === true;
 
 /** Reads a row's options. `names` are the option names from the product's first row. */
-export function optionsOf(row: ShopRow, layout: RowLayout, names: readonly string[] = []): readonly Pair[] {
+export function readRowOptions(
+  row: ShopRow,
+  layout: RowLayout,
+  names: readonly string[] = [],
+): readonly Pair[] {
   if (matchesCondition(row, layout.isProduct)) return [];
   if (layout.optionList !== undefined) {
     const [pattern, ...headings] = layout.optionList;
@@ -83,14 +87,14 @@ export function optionsOf(row: ShopRow, layout: RowLayout, names: readonly strin
     if (/^(?:default (?:title|option value))?$/i.test(value)) return [];
     return [{ name: (name && row(name)) || names[i] || heading, value }];
   });
-  return [...options, ...optionsIn(row(...(layout.optionCell ?? [])).slice(0, 1_000))];
+  return [...options, ...parseOptionsCell(row(...(layout.optionCell ?? [])).slice(0, 1_000))];
 }
 
 /**
  * Parses a cell of options: `name=value` pairs, or one value. A list, or a text of more than two words, is assumed to
  * be a description, and gives no options.
  */
-function optionsIn(cell: string): readonly Pair[] {
+function parseOptionsCell(cell: string): readonly Pair[] {
   if (cell.includes("=")) return readPairs(cell).filter(({ name, value }) => name !== "" && value !== "");
   return /^[^\s,;|]+(?:\s[^\s,;|]+)?$/.test(cell) ? [{ name: "Option", value: cell }] : [];
 }
@@ -99,14 +103,14 @@ function optionsIn(cell: string): readonly Pair[] {
  * Adds a variant's surcharge to its product's price. If either number is ambiguous or invalid, it returns a text that
  * the import will refuse as a price.
  */
-function withSurcharge(price: string, surcharge: string): string {
+function addSurcharge(price: string, surcharge: string): string {
   if (surcharge === "") return price;
   const minus = /(?<=^\D{0,5})[-−]/;
   const amounts = [withoutNumberMarker(price), surcharge.replace(minus, "").replace(/^\+/, "")].map(
     stripNumberFormatting,
   );
   const [base, extra] = amounts.map(({ number }) =>
-    decimalMarkIn(number) === "either" ? number : readNumber(number, { mark: ".", decimals: 6 }),
+    detectCellDecimalMark(number) === "either" ? number : readNumber(number, { mark: ".", decimals: 6 }),
   );
   const [sign, otherSign] = new Set(
     [displayFormatOf(price), ...amounts.map(({ currency }) => currency)].filter(Boolean),
@@ -128,7 +132,7 @@ interface Product {
 }
 
 /** A summary of all variant rows of one product. */
-interface Variants {
+interface VariantSummary {
   count: number;
   units: number;
   hasQuantity: boolean;
@@ -141,56 +145,58 @@ interface Variants {
   readonly skus: Set<string>;
 }
 
-const priceOf = ({ price, priceMinor }: ColumnCells): string | undefined => price || (priceMinor ?? price);
+const priceCell = ({ price, priceMinor }: ColumnCells): string | undefined => price || (priceMinor ?? price);
 
 export class LayoutReader implements ShopReader {
   readonly #layout: RowLayout;
   readonly #products = new Map<string, Product>();
-  readonly #variants = new Map<string, Variants>();
+  readonly #variantsByProduct = new Map<string, VariantSummary>();
   /** The keys of the products that have several rows. */
-  readonly #repeated = new Set<string>();
-  readonly #above = { survey: "", item: "" };
+  readonly #multiRowProducts = new Set<string>();
+  readonly #previousProductKey = { survey: "", item: "" };
 
   constructor(layout: RowLayout) {
     this.#layout = layout;
   }
 
   survey(row: ShopRow, cells: ColumnCells): void {
-    if (this.#skipped(row) !== undefined) return;
+    if (this.#skipReason(row) !== undefined) return;
     const { options = [], tracking = [], parent } = this.#layout;
-    const { key, isChild, isVariant } = this.#place(row, cells, "survey");
+    const { key, isChild, isVariant } = this.#findRowProduct(row, cells, "survey");
     if (isVariant) this.#addVariant(key, cells, isChild);
     const known = this.#products.get(key);
-    if (isChild || known !== undefined) this.#repeated.add(key);
+    if (isChild || known !== undefined) this.#multiRowProducts.add(key);
     if (isChild || !cells.name || (known !== undefined && (isVariant || !known.isVariant))) return;
-    const keys = [key, ...(parent ? [cells.sku ?? "", row("ID")].map(integerId).map(keyOf) : [])].filter(
-      (one) => one !== "",
-    );
+    const keys = [
+      key,
+      ...(parent ? [cells.sku ?? "", row("ID")].map(stripIdDecimals).map(productKey) : []),
+    ].filter((one) => one !== "");
     const optionNames = options.map(([name]) => name && row(name));
     const id = row(...(this.#layout.handle ?? [])) || cells.name;
     const product = { id, keys, cells, optionNames, tracking: row(...tracking), isVariant };
     for (const one of keys) this.#products.set(one, product);
   }
 
-  item(row: ShopRow, own: ColumnCells, note: Note): ShopItem | string {
+  item(row: ShopRow, own: ColumnCells, note: AddRowWarning): ShopItem | string {
     const layout = this.#layout;
-    const skipped = this.#skipped(row);
+    const skipped = this.#skipReason(row);
     if (skipped !== undefined) return skipped;
-    noteOtherPrice(row, note, ...(layout.discounts ?? []));
-    const { key, isVariant } = this.#place(row, own, "item");
+    warnAboutIgnoredPrice(row, note, ...(layout.discounts ?? []));
+    const { key, isVariant } = this.#findRowProduct(row, own, "item");
     const product = this.#products.get(key);
     const tracking = row(...(layout.tracking ?? [])) || product?.tracking || "";
     const isUntracked = noPattern.test(tracking) || /^none$/i.test(tracking);
-    if (isUntracked) note(untrackedNote);
+    if (isUntracked) note(untrackedStockWarning);
     const cells = isUntracked ? { ...own, quantity: "" } : own;
     if (product === undefined && isVariant)
       note("The variant's product is not in the file, so it is read as an item by itself.");
-    const options = optionsOf(row, layout);
+    const options = readRowOptions(row, layout);
     if (product === undefined || (!isVariant && !own.name)) return { id: "", cells, options };
     // In a generic table, a size or colour alone does not make a row a variant, so the row keeps its ordinary name.
-    if (layout.parent && isVariant && !this.#repeated.has(key)) return { id: product.id, cells, options };
-    const counts = product.keys.flatMap((one) => this.#variants.get(one) ?? []);
-    const beside = this.#besideVariants(product, counts);
+    if (layout.parent && isVariant && !this.#multiRowProducts.has(key))
+      return { id: product.id, cells, options };
+    const counts = product.keys.flatMap((one) => this.#variantsByProduct.get(one) ?? []);
+    const beside = this.#classifyRowBesideVariants(product, counts);
     const isPooled =
       beside === undefined &&
       !isUntracked &&
@@ -198,7 +204,7 @@ export class LayoutReader implements ShopReader {
       /\d/.test(product.cells.quantity ?? "") &&
       (/product$/i.test(tracking) || !counts.some(({ hasQuantity }) => hasQuantity));
     if (isVariant)
-      return this.#variant(
+      return this.#readVariant(
         row,
         cells,
         beside?.isProduct === false ? { ...product, isVariant } : product,
@@ -222,7 +228,7 @@ export class LayoutReader implements ShopReader {
   }
 
   #addVariant(key: string, cells: ColumnCells, isChild: boolean): void {
-    const variants = this.#variants.get(key) ?? {
+    const variants = this.#variantsByProduct.get(key) ?? {
       count: 0,
       units: 0,
       hasQuantity: false,
@@ -230,11 +236,11 @@ export class LayoutReader implements ShopReader {
       needsProduct: false,
       skus: new Set(),
     };
-    this.#variants.set(key, variants);
+    this.#variantsByProduct.set(key, variants);
     variants.count++;
     variants.units += parseIntegerCell(cells.quantity ?? "");
     variants.hasQuantity ||= Boolean(cells.quantity);
-    variants.lacksPrice ||= !priceOf(cells);
+    variants.lacksPrice ||= !priceCell(cells);
     variants.needsProduct ||= isChild || !cells.name;
     if (cells.sku && this.#layout.parent) variants.skus.add(cells.sku);
   }
@@ -244,34 +250,40 @@ export class LayoutReader implements ShopReader {
    * Returns the number of those variants, and whether the row seems to be their product. Returns `undefined` if the row
    * is certainly their product, or their shared stock.
    */
-  #besideVariants(
+  #classifyRowBesideVariants(
     { cells, isVariant }: Product,
-    [variants, others]: readonly Variants[],
+    [variants, others]: readonly VariantSummary[],
   ): ShopItem["beside"] {
     const { sku = "", quantity } = cells;
     if (!this.#layout.parent || isVariant || variants === undefined || (others ?? variants) !== variants)
       return undefined;
     const { count, units, hasQuantity, lacksPrice, needsProduct, skus } = variants;
-    const isComplete = Boolean(priceOf(cells)) && quantity !== "" && !lacksPrice;
-    const isSharedStock = quantity && !hasQuantity && priceOf(cells) !== undefined && !(sku && isComplete);
+    const isComplete = Boolean(priceCell(cells)) && quantity !== "" && !lacksPrice;
+    const isSharedStock = quantity && !hasQuantity && priceCell(cells) !== undefined && !(sku && isComplete);
     if (needsProduct || skus.has(sku) || isSharedStock) return undefined;
     const isTotal = units > 0 && parseIntegerCell(quantity ?? "") === units && (count > 1 || sku === "");
     return { variants: count, isProduct: !isComplete || isTotal || (sku === "" && units === 0) };
   }
 
-  #variant(row: ShopRow, own: ColumnCells, product: Product, isPooled: boolean, note: Note): ShopItem {
+  #readVariant(
+    row: ShopRow,
+    own: ColumnCells,
+    product: Product,
+    isPooled: boolean,
+    note: AddRowWarning,
+  ): ShopItem {
     const { surcharge, optionList, parent } = this.#layout;
     const { id, cells: shared } = product;
     const { name = "" } = shared;
     // Some platforms allow two options with the same name, so the later one gets a number.
-    const given = optionsOf(row, this.#layout, product.optionNames).map((option, i, all) =>
+    const given = readRowOptions(row, this.#layout, product.optionNames).map((option, i, all) =>
       all.findIndex((other) => foldName(other.name) === foldName(option.name)) < i
         ? { ...option, name: `${option.name} ${i + 1}` }
         : option,
     );
     const options = given.length > 0 ? given : [{ name: "Variant", value: own.sku || own.name || "" }];
     const cells = { ...own };
-    if (optionList !== undefined || keyOf(own.name ?? "") === keyOf(name)) cells.name = "";
+    if (optionList !== undefined || productKey(own.name ?? "") === productKey(name)) cells.name = "";
     // If the product's first row is itself a variant, its price is not inherited. If this row also has its own name,
     // the terms of sale are not inherited either.
     const terms =
@@ -290,7 +302,7 @@ export class LayoutReader implements ShopReader {
     const prices = product.isVariant ? [] : (["price", "priceMinor"] as const);
     for (const column of ["title", "topic", "currency", ...terms, ...prices] as const)
       cells[column] ||= shared[column] ?? "";
-    if (surcharge !== undefined && !own.price) cells.price = withSurcharge(cells.price ?? "", row(surcharge));
+    if (surcharge !== undefined && !own.price) cells.price = addSurcharge(cells.price ?? "", row(surcharge));
     if (isPooled) cells.quantity = "";
     if (parent !== undefined) note("The row is read as a variant of its product.");
     return {
@@ -302,23 +314,25 @@ export class LayoutReader implements ShopReader {
     };
   }
 
-  #skipped(row: ShopRow): string | undefined {
+  #skipReason(row: ShopRow): string | undefined {
     return Object.entries(this.#layout.skipped ?? {}).find(([, condition]) =>
       matchesCondition(row, condition),
     )?.[0];
   }
 
   /** Finds the key of the product that the row belongs to, and whether the row is a variant. */
-  #place(
+  #findRowProduct(
     row: ShopRow,
     { name }: ColumnCells,
     pass: "survey" | "item",
   ): { readonly key: string; readonly isChild: boolean; readonly isVariant: boolean } {
     const layout = this.#layout;
-    const parent = integerId(row(...(layout.parent ?? []))).replace(/^0$/, "");
+    const parent = stripIdDecimals(row(...(layout.parent ?? []))).replace(/^0$/, "");
     const isChild = parent !== "" || matchesCondition(row, layout.isChild);
-    const key = keyOf(isChild ? parent : row(...(layout.handle ?? [])) || name || "") || this.#above[pass];
-    this.#above[pass] = key;
-    return { key, isChild, isVariant: isChild || optionsOf(row, layout).length > 0 };
+    const key =
+      productKey(isChild ? parent : row(...(layout.handle ?? [])) || name || "") ||
+      this.#previousProductKey[pass];
+    this.#previousProductKey[pass] = key;
+    return { key, isChild, isVariant: isChild || readRowOptions(row, layout).length > 0 };
   }
 }

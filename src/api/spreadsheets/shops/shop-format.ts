@@ -2,7 +2,7 @@
  * Describes the export format of another shop platform: how it is recognised, which heading supplies which item field,
  * and how its rows belong together. Headings are compared by their letters and digits only.
  */
-import type { Note } from "../cells/file-notes.ts";
+import type { AddRowWarning } from "../cells/file-notes.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { noPattern, yesPattern } from "../cells/yes-no.ts";
 import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
@@ -54,7 +54,7 @@ export interface ShopReader {
   /** Sees every row before any is read, because a row may depend on later ones. */
   survey?(row: ShopRow, cells: ColumnCells): void;
   /** Returns the row's item, or a phrase that completes "The row is skipped, because …". */
-  item(row: ShopRow, cells: ColumnCells, note: Note): ShopItem | string;
+  item(row: ShopRow, cells: ColumnCells, note: AddRowWarning): ShopItem | string;
 }
 
 export interface ShopFormat {
@@ -74,7 +74,9 @@ export interface ShopFormat {
    * Functions that convert the platform's cell values to Bazaar's, by item field. A field that the user mapped with
    * `--column` is not converted.
    */
-  readonly values?: Readonly<Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: Note) => string>>>;
+  readonly values?: Readonly<
+    Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: AddRowWarning) => string>>
+  >;
   /**
    * The headings of selling restrictions that the converters in `values` already apply, so that they need no warning.
    */
@@ -102,7 +104,7 @@ export interface ShopFormat {
   /** If this is the heading of a per-location quantity column, returns the location's name. */
   storeOf?(heading: string): string | undefined;
   /** Converts a cell of a per-location quantity column to a quantity that the import can read. */
-  storeValue?(cell: string, store: string, row: ShopRow, note: Note): string;
+  storeValue?(cell: string, store: string, row: ShopRow, note: AddRowWarning): string;
   open(): ShopReader;
 }
 
@@ -134,7 +136,7 @@ export const retiredCellConverter =
  * Converts a shop platform's product type, such as `virtual`, to a `requiresShipping` cell. An unknown type gives an
  * empty cell.
  */
-export function shippingOfType(given: string): string {
+export function requiresShippingFromType(given: string): string {
   const cell = given.normalize("NFKC");
   if (noPattern.test(cell) || /\b(?:virtual|digital|service|gift_card)\b|^d(?:ownloadable)?$/i.test(cell))
     return "no";
@@ -150,7 +152,11 @@ export function numberedPairs(count: number, pairOf: (n: number) => Pair): reado
  * Warns if the row has a discount or special price under one of these headings, because the import uses only the
  * regular price.
  */
-export function noteOtherPrice(row: ShopRow, note: Note, ...headings: readonly string[]): void {
+export function warnAboutIgnoredPrice(
+  row: ShopRow,
+  note: AddRowWarning,
+  ...headings: readonly string[]
+): void {
   for (const heading of headings)
     if (/[1-9]/.test(row(heading)))
       note(`${JSON.stringify(heading)} is not applied: the item gets its regular price.`);

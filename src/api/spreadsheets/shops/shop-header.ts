@@ -1,5 +1,5 @@
 /** Recognises the files of other shop systems by their headings. */
-import { foldHeading } from "../columns/heading-meaning.ts";
+import { normalizeHeading } from "../columns/heading-meaning.ts";
 import { describedShops } from "./described-shops.ts";
 import { magentoCatalog, magentoSources } from "./magento.ts";
 import { prestaShop } from "./prestashop.ts";
@@ -10,13 +10,13 @@ import { vendure } from "./vendure.ts";
 import { wooCommerce } from "./woocommerce.ts";
 
 /** The known formats. The first that matches a file is used. */
-const formats: readonly ShopFormat[] = [
+const shopFormats: readonly ShopFormat[] = [
   ...[shopifyInventoryRows, shopifyInventoryColumns, shopifyProducts],
   ...[wooCommerce, magentoCatalog, magentoSources, square, prestaShop, vendure],
   ...describedShops,
 ];
 
-export const shopNames: readonly string[] = [...new Set(formats.map(({ name }) => name))];
+export const shopNames: readonly string[] = [...new Set(shopFormats.map(({ name }) => name))];
 
 export interface ShopHeader {
   readonly format: ShopFormat;
@@ -24,31 +24,31 @@ export interface ShopHeader {
   readonly placeOf: (heading: string) => number | undefined;
 }
 
-const keyOf = (heading: string): string => foldHeading(heading).replaceAll(" ", "");
+const headingKey = (heading: string): string => normalizeHeading(heading).replaceAll(" ", "");
 
-function spellings(heading: string, { translations }: ShopFormat): readonly string[] {
+function headingSpellings(heading: string, { translations }: ShopFormat): readonly string[] {
   const [number = "#"] = /\d+/.exec(heading) ?? [];
   const others = translations?.[heading.replace(number, "#")] ?? [];
   return [heading, ...others.map((other) => other.replace("#", number))];
 }
 
-export function shopHeader(
+export function createShopHeader(
   format: ShopFormat,
   headings: readonly string[],
-  keys = headings.map(keyOf),
+  keys = headings.map(headingKey),
 ): ShopHeader {
   const { bareHeading } = format;
-  const own = bareHeading === undefined ? keys : headings.map((heading) => keyOf(bareHeading(heading)));
+  const own = bareHeading === undefined ? keys : headings.map((heading) => headingKey(bareHeading(heading)));
   // Try an exact match first, because the headings of two locations may differ only in punctuation.
   const find = (heading: string): number =>
-    headings.includes(heading) ? headings.indexOf(heading) : own.indexOf(keyOf(heading));
+    headings.includes(heading) ? headings.indexOf(heading) : own.indexOf(headingKey(heading));
   // Cache the column indexes, because every row looks up the same few headings.
   const places = new Map<string, number | undefined>();
   const placeOf = (heading: string): number | undefined => {
     if (!places.has(heading))
       places.set(
         heading,
-        spellings(heading, format)
+        headingSpellings(heading, format)
           .map(find)
           .find((place) => place >= 0),
       );
@@ -58,9 +58,9 @@ export function shopHeader(
 }
 
 export function recognizeShop(headings: readonly string[]): ShopHeader | undefined {
-  const keys = headings.map(keyOf);
-  return formats
-    .map((format) => shopHeader(format, headings, keys))
+  const keys = headings.map(headingKey);
+  return shopFormats
+    .map((format) => createShopHeader(format, headings, keys))
     .find(({ format, placeOf }) =>
       format.signs.every((sign) => sign.split("|").some((heading) => placeOf(heading) !== undefined)),
     );

@@ -4,7 +4,7 @@
  * inventory export has either a column for each location, or a row for each variant and location.
  */
 
-import { foldHeading } from "../columns/heading-meaning.ts";
+import { normalizeHeading } from "../columns/heading-meaning.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import {
   numberedPairs,
@@ -60,9 +60,9 @@ function createReader(): ShopReader {
 }
 
 /** Removes the apostrophe that Shopify puts before a numeric sku to stop spreadsheets from converting it. */
-const sku = (cell: string): string => cell.replace(/^'(?=\d)/, "");
+const cleanSku = (cell: string): string => cell.replace(/^'(?=\d)/, "");
 
-const stockCell = (cell: string): string => (/^not stocked$/i.test(cell) ? "" : cell);
+const blankIfNotStocked = (cell: string): string => (/^not stocked$/i.test(cell) ? "" : cell);
 
 export const shopifyProducts: ShopFormat = {
   name: "shopify-products",
@@ -77,7 +77,7 @@ export const shopifyProducts: ShopFormat = {
     retired: ["Status"],
     requiresShipping: ["Requires shipping", "Variant Requires Shipping"],
   },
-  values: { sku, retired: retiredCellConverter(["active", "unlisted"], ["draft", "archived"]) },
+  values: { sku: cleanSku, retired: retiredCellConverter(["active", "unlisted"], ["draft", "archived"]) },
   open: createReader,
 };
 
@@ -86,36 +86,42 @@ export const shopifyProducts: ShopFormat = {
  * yet shipped, or otherwise unavailable, so those are subtracted.
  */
 function availableQuantity(cell: string, row: ShopRow): string {
-  const state = (name: string): string => stockCell(row(`${name} (not editable)`, name));
+  const state = (name: string): string => blankIfNotStocked(row(`${name} (not editable)`, name));
   const counted = row("On hand (new)") || row("On hand");
-  if (counted === "") return state("Available") || stockCell(cell);
+  if (counted === "") return state("Available") || blankIfNotStocked(cell);
   const before = row("On hand (current)");
   const isDifference = state("Committed") === "" && before !== "" && state("Available") !== "";
   const [first, second] = isDifference
     ? [before, state("Available")]
     : [state("Committed"), state("Unavailable")];
   const unclear = [counted, first, second].find((text) => Number.isNaN(parseIntegerCell(text)));
-  if (unclear !== undefined) return stockCell(unclear);
+  if (unclear !== undefined) return blankIfNotStocked(unclear);
   const taken =
     parseIntegerCell(first) + (isDifference ? -parseIntegerCell(second) : parseIntegerCell(second));
   return String(parseIntegerCell(counted) - taken);
 }
 
-const quantities = ["Available (not editable)", "Available", "On hand (current)", "On hand", "On hand (new)"];
+const quantityHeadings = [
+  "Available (not editable)",
+  "Available",
+  "On hand (current)",
+  "On hand",
+  "On hand (new)",
+];
 
-const inventory = {
+const inventoryFormatBase = {
   name: "shopify-inventory",
   isInventory: true,
   listsAllStores: true,
   open: createReader,
 } as const;
-const identity = { name: ["Title"], sku: ["SKU"], title: [] } as const;
+const itemIdentityColumns = { name: ["Title"], sku: ["SKU"], title: [] } as const;
 
 export const shopifyInventoryRows: ShopFormat = {
-  ...inventory,
-  signs: ["Handle", "Option1 Value|SKU", "Location", quantities.join("|")],
-  columns: { ...identity, location: ["Location"], quantity: quantities },
-  values: { sku, quantity: availableQuantity },
+  ...inventoryFormatBase,
+  signs: ["Handle", "Option1 Value|SKU", "Location", quantityHeadings.join("|")],
+  columns: { ...itemIdentityColumns, location: ["Location"], quantity: quantityHeadings },
+  values: { sku: cleanSku, quantity: availableQuantity },
   committed: ["Committed (not editable)", "Committed"],
 };
 
@@ -123,11 +129,11 @@ export const shopifyInventoryRows: ShopFormat = {
 const nonStoreHeading = /^(?:handle|title|sku|barcode|price|hscode|coo|binname|(?:option\d|variant).*)$/;
 
 export const shopifyInventoryColumns: ShopFormat = {
-  ...inventory,
+  ...inventoryFormatBase,
   signs: ["Handle", "SKU", "HS Code", "COO"],
-  columns: identity,
-  values: { sku },
+  columns: itemIdentityColumns,
+  values: { sku: cleanSku },
   storeOf: (heading) =>
-    nonStoreHeading.test(foldHeading(heading).replaceAll(" ", "")) ? undefined : heading,
-  storeValue: stockCell,
+    nonStoreHeading.test(normalizeHeading(heading).replaceAll(" ", "")) ? undefined : heading,
+  storeValue: blankIfNotStocked,
 };

@@ -3,16 +3,16 @@
  */
 import { cleanName } from "../../../market/values/names.ts";
 import {
-  noteOtherPrice,
   numberedPairs,
   type ShopFormat,
   type ShopReader,
   type ShopRow,
+  warnAboutIgnoredPrice,
 } from "./shop-format.ts";
 
 const optionsMax = 6;
 
-const isRegular = (row: ShopRow): boolean =>
+const isRegularVariation = (row: ShopRow): boolean =>
   /^(?:regular)?$/i.test(row("Variation Name")) && row("Option Value 1") === "";
 
 function createReader(): ShopReader {
@@ -22,12 +22,12 @@ function createReader(): ShopReader {
   const products = new Set<string>();
   return {
     survey(row, { name = "" }) {
-      if (!isRegular(row)) products.add(cleanName(name));
+      if (!isRegularVariation(row)) products.add(cleanName(name));
     },
     item(row, { name = "" }, note) {
       const product = cleanName(name);
       const [id, label] = [row("Token"), row("Variation Name")];
-      noteOtherPrice(row, note, "Online Sale Price");
+      warnAboutIgnoredPrice(row, note, "Online Sale Price");
       if (!products.has(product)) return { id, otherName: `${product} - Regular` };
       const named = numberedPairs(optionsMax, (n) => ({
         name: row(`Option Name ${n}`) || `Option ${n}`,
@@ -37,7 +37,7 @@ function createReader(): ShopReader {
       return {
         id,
         cells: { name: "" },
-        ...(isRegular(row) && { otherName: product }),
+        ...(isRegularVariation(row) && { otherName: product }),
         variant: { productId: product, product, options, ...(label !== "" && { label }) },
       };
     },
@@ -64,7 +64,7 @@ export const square: ShopFormat = {
   storeOf: (heading) => /^current[ _]?quantity[ _](.+)$/is.exec(heading)?.[1],
   storeValue(cell, store, row, note) {
     const quantity = row(`New Quantity ${store}`) || cell;
-    if (row(`Price ${store}`) !== row("Price")) noteOtherPrice(row, note, `Price ${store}`);
+    if (row(`Price ${store}`) !== row("Price")) warnAboutIgnoredPrice(row, note, `Price ${store}`);
     if (!/^n/i.test(row(`Enabled ${store}`))) return quantity;
     if (/[1-9]/.test(quantity)) note("A quantity is left out, because the item is not enabled at its store.");
     return "";

@@ -3,16 +3,16 @@
  * stock is kept on the product instead of its variations, the product is imported as a retired item, on whose stock the
  * variations draw.
  */
-import { integerId } from "../cells/spoiled-codes.ts";
+import { stripIdDecimals } from "../cells/spoiled-codes.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import {
-  noteOtherPrice,
   numberedPairs,
+  requiresShippingFromType,
   retiredCellConverter,
   type ShopFormat,
   type ShopReader,
   type ShopRow,
-  shippingOfType,
+  warnAboutIgnoredPrice,
 } from "./shop-format.ts";
 
 /** Maximum number of attribute columns that are read. WooCommerce itself has no limit. */
@@ -24,10 +24,11 @@ const hasType = (type: string, row: ShopRow): boolean =>
     .toLowerCase()
     .split(",")
     .some((one) => one.trim() === type);
-const idOf = (row: ShopRow): string => (row("ID") === "" ? row("SKU") : `id:${row("ID")}`);
+const rowId = (row: ShopRow): string => (row("ID") === "" ? row("SKU") : `id:${row("ID")}`);
 /** The identifiers by which variations may refer to the product in this row. */
-const keysOf = (row: ShopRow): readonly string[] => [idOf(row), row("SKU")].filter(Boolean).map(integerId);
-const parentOf = (row: ShopRow): string => integerId(row("Parent"));
+const productKeys = (row: ShopRow): readonly string[] =>
+  [rowId(row), row("SKU")].filter(Boolean).map(stripIdDecimals);
+const parentKey = (row: ShopRow): string => stripIdDecimals(row("Parent"));
 const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?$/i.test(quantity);
 
 function createReader(): ShopReader {
@@ -42,27 +43,27 @@ function createReader(): ShopReader {
   return {
     survey(row, cells) {
       if (hasType("variation", row) && inheritsStock(cells)) {
-        shared.add(parentOf(row));
-        if (cells.requiresShipping === "no") virtual.add(parentOf(row));
+        shared.add(parentKey(row));
+        if (cells.requiresShipping === "no") virtual.add(parentKey(row));
       }
       if (!hasType("variable", row)) return;
-      for (const key of keysOf(row)) parents.set(key, { id: idOf(row), cells });
+      for (const key of productKeys(row)) parents.set(key, { id: rowId(row), cells });
     },
     item(row, cells, note) {
-      const id = idOf(row);
+      const id = rowId(row);
       if (hasType("grouped", row)) return "it only groups other items";
       if (hasType("variable", row)) {
-        if (!cells.quantity || !keysOf(row).some((key) => shared.has(key)))
+        if (!cells.quantity || !productKeys(row).some((key) => shared.has(key)))
           return "it is a product, whose variants are the items";
         note(
           "The variants share the product's stock, so that stock is imported as a retired item, which its variants use.",
         );
-        const shipping = keysOf(row).some((key) => virtual.has(key)) && { requiresShipping: "no" };
+        const shipping = productKeys(row).some((key) => virtual.has(key)) && { requiresShipping: "no" };
         return { id, hint: row("ID"), cells: { price: "0", retired: "yes", ...shipping }, isPool: true };
       }
-      if (cells.price !== row("Sale price")) noteOtherPrice(row, note, "Sale price");
+      if (cells.price !== row("Sale price")) warnAboutIgnoredPrice(row, note, "Sale price");
       if (!hasType("variation", row)) return { id, hint: row("ID") };
-      const parent = parents.get(parentOf(row));
+      const parent = parents.get(parentKey(row));
       const quantity = inheritsStock(cells) ? "" : (cells.quantity ?? "");
       if (parent === undefined) {
         note("The variant's product is not in the file, so it is read as an item by itself.");
@@ -135,7 +136,7 @@ export const wooCommerce: ShopFormat = {
     title: (cell) => cell.replaceAll("\\n", " "),
     topic: (cell) => (cell.split(/(?<!\\),/, 1)[0] ?? "").replaceAll("\\,", ",").replace(/^.*>/s, "").trim(),
     retired: retiredCellConverter([1], [0, -1, 2]),
-    requiresShipping: shippingOfType,
+    requiresShipping: requiresShippingFromType,
   },
   open: createReader,
 };

@@ -2,7 +2,7 @@
  * Interprets the number format of an .xlsx cell: date, scientific, zero-padded or currency (ECMA-376, part 1, 18.8.30
  * and 18.8.31).
  */
-import { currenciesOf } from "../cells/numbers.ts";
+import { currenciesForSign } from "../cells/numbers.ts";
 
 export interface CellFormat {
   readonly isDate?: true;
@@ -14,7 +14,7 @@ export interface CellFormat {
 }
 
 /** The id ranges of built-in date formats. Ids 27 to 36, and those from 50, are East Asian and Thai. */
-const builtInDates = [
+const builtInDateFormatIds = [
   [14, 22],
   [27, 36],
   [45, 47],
@@ -22,23 +22,23 @@ const builtInDates = [
   [71, 81],
 ] as const;
 
-const builtInScientific = 11;
+const builtInScientificFormatId = 11;
 
 /**
  * Interprets a number format, given its id and its format code. Built-in formats have no `code`, and give no currency,
  * because theirs depends on the locale of whoever opens the file.
  */
 export function cellFormat(id: number, code: string | undefined): CellFormat {
-  if (code === undefined ? id === builtInScientific : /^0\.0+E\+0+$/i.test(code))
+  if (code === undefined ? id === builtInScientificFormatId : /^0\.0+E\+0+$/i.test(code))
     return { isScientific: true };
   if (code === undefined)
-    return builtInDates.some(([from, to]) => id >= from && id <= to) ? { isDate: true } : {};
+    return builtInDateFormatIds.some(([from, to]) => id >= from && id <= to) ? { isDate: true } : {};
   if (/^0{2,15}$/.test(code)) return { digits: code.length };
   const symbols = code.replace(/"[^"]*"|[\\_*].|\[[^\]]*\]|(?<=s)[.,]0+/g, "");
   if (/[dmyhs]/i.test(symbols) && !/[0#?]|general|standard/i.test(symbols)) return { isDate: true };
   // Keep only the characters that are displayed. `[$¥-411]` displays ¥, while `[$-411]` only names a locale, and `_€`
   // is a space as wide as €.
   const shown = code.replace(/[_*].|\[(?:\$([^\]-]*))?[^\]]*\]|["\\]/g, "$1").normalize("NFKC");
-  const currency = shown.match(/[\p{L}\p{Sc}]+/gu)?.find((sign) => currenciesOf(sign).length > 0);
+  const currency = shown.match(/[\p{L}\p{Sc}]+/gu)?.find((sign) => currenciesForSign(sign).length > 0);
   return currency === undefined ? {} : { currency };
 }

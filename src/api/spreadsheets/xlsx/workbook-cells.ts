@@ -37,7 +37,7 @@ export const withoutNumberMarker = (cell: string): string =>
 export const displayFormatOf = (cell: string): string => cell.slice(withoutNumberMarker(cell).length + 1);
 
 /** Converts a workbook's serial day number to Unix milliseconds, rounded to seconds. */
-export function serialTime(days: number, countsFrom1904: boolean): number {
+export function serialDaysToUnixMs(days: number, countsFrom1904: boolean): number {
   const epoch = countsFrom1904 ? Date.UTC(1904, 0, 1) : Date.UTC(1899, 11, 30);
   return epoch + Math.round((days * dayMs) / 1_000) * 1_000;
 }
@@ -55,5 +55,5 @@ export function dateCell(ms: number): string {
  * Quotes a CSV cell if necessary. Line breaks become vertical tabs, which count as white space but do not shift line
  * numbers.
  */
-export const csvCell = (text: string): string =>
+export const quoteCsvCell = (text: string): string =>
   /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""').replace(/[\r\n]/g, "\v")}"` : text;

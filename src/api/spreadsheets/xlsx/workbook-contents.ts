@@ -20,7 +20,7 @@ export interface WorkbookContents {
 /**
  * Returns an XML visitor that calls `take` with the text of each `element`, leaving out formulas and phonetic guides.
  */
-export function valuesOf(element: string, take: (value: string) => void): Required<XmlVisitor> {
+export function elementValueVisitor(element: string, take: (value: string) => void): Required<XmlVisitor> {
   let [value, isValue, isPhonetic] = ["", false, false];
   return {
     open(name) {
@@ -46,7 +46,7 @@ export function valuesOf(element: string, take: (value: string) => void): Requir
 
 const isTrue = (value: string | undefined): boolean => value === "1" || value === "true";
 
-export async function readContents(read: ReadPart): Promise<WorkbookContents> {
+export async function readWorkbookContents(read: ReadPart): Promise<WorkbookContents> {
   const pathsById = new Map<string | undefined, string>();
   const pathsByType = new Map<string, string>();
   await read("xl/_rels/workbook.xml.rels", {
@@ -72,7 +72,7 @@ export async function readContents(read: ReadPart): Promise<WorkbookContents> {
   const strings: string[] = [];
   await read(
     pathsByType.get("sharedStrings") ?? "xl/sharedStrings.xml",
-    valuesOf("si", (text) => strings.push(text)),
+    elementValueVisitor("si", (text) => strings.push(text)),
   );
   const formats = await readFormats(read, pathsByType.get("styles") ?? "xl/styles.xml");
   return { sheets, strings, formats, countsFrom1904, needsCalculation };

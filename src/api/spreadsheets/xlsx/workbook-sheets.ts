@@ -1,15 +1,15 @@
 /** Converts the sheets of a workbook to CSV, cell by cell. This can take seconds, so it runs in a worker thread. */
-import { type FileProblem, saveAsCsv } from "../cells/file-problem.ts";
+import { type FileProblem, saveAsCsvAdvice } from "../cells/file-problem.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import {
-  csvCell,
   dateCell,
   numberCell,
+  quoteCsvCell,
   scientificCell,
-  serialTime,
+  serialDaysToUnixMs,
   uncomputedFormula,
 } from "./workbook-cells.ts";
-import { readContents, valuesOf, type WorkbookContents } from "./workbook-contents.ts";
+import { elementValueVisitor, readWorkbookContents, type WorkbookContents } from "./workbook-contents.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 
 export interface SheetText {
@@ -21,18 +21,18 @@ export interface SheetText {
 export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetText[] | FileProblem> {
   try {
     const read = await openArchive(bytes);
-    const contents = await readContents(read);
+    const contents = await readWorkbookContents(read);
     const writer = new SheetWriter();
     const sheets: SheetText[] = [];
     for (const [path, name] of contents.sheets) {
-      if (!(await read(path, cellsOf(contents, writer)))) throw new Error(`${path} is missing`);
+      if (!(await read(path, sheetCellVisitor(contents, writer)))) throw new Error(`${path} is missing`);
       sheets.push({ name, bytes: writer.endSheet() });
     }
     return sheets;
   } catch (error) {
-    if (error instanceof WorkbookRefusal) return { problem: `${error.message} ${saveAsCsv}` };
+    if (error instanceof WorkbookRefusal) return { problem: `${error.message} ${saveAsCsvAdvice}` };
     const cause = (error instanceof Error ? error.message : String(error)).slice(0, 200);
-    return { problem: `The workbook cannot be read (${cause}). ${saveAsCsv}` };
+    return { problem: `The workbook cannot be read (${cause}). ${saveAsCsvAdvice}` };
   }
 }
 
@@ -42,10 +42,10 @@ interface StoredCell {
   isFormula: boolean;
 }
 
-function cellsOf(contents: WorkbookContents, writer: SheetWriter): XmlVisitor {
+function sheetCellVisitor(contents: WorkbookContents, writer: SheetWriter): XmlVisitor {
   let [row, column] = [0, 0];
   let cell: StoredCell = { type: "n", style: 0, isFormula: false };
-  const values = valuesOf("c", (value) =>
+  const values = elementValueVisitor("c", (value) =>
     writer.write(row, column, cellText(value.trim(), cell, contents).trim()),
   );
   return {
@@ -73,7 +73,7 @@ function cellText(value: string, { type, style, isFormula }: StoredCell, content
   if (type === "d") return dateCell(Date.parse(value.replace(/T[\d:.]+$/, "$&Z")));
   if (type !== "n") return value;
   const { isDate, isScientific, digits = 0, currency } = contents.formats[style] ?? {};
-  if (isDate) return dateCell(serialTime(Number(value), contents.countsFrom1904));
+  if (isDate) return dateCell(serialDaysToUnixMs(Number(value), contents.countsFrom1904));
   // A sku such as `12E3` is stored as 12000, and only its scientific format reveals the conversion. Longer numeric
   // codes have kept their digits.
   if (isScientific && /^\d{1,6}0+$/.test(value)) return scientificCell(value);
@@ -86,7 +86,7 @@ class SheetWriter {
    */
   readonly #buffer = Buffer.alloc(workbookLimits.textBytes);
   #length = 0;
-  #earlierCells = 0;
+  #cellsInEarlierSheets = 0;
   #sheet = { start: 0, row: 1, column: 0, width: 0 };
 
   /** Appends one cell to the sheet's CSV text. `row` and `column` count from 1. */
@@ -95,14 +95,16 @@ class SheetWriter {
     const sheet = this.#sheet;
     const { cells, columns } = workbookLimits;
     sheet.width = Math.max(sheet.width, column);
-    if (!(this.#earlierCells + row * sheet.width <= cells && column <= columns))
+    if (!(this.#cellsInEarlierSheets + row * sheet.width <= cells && column <= columns))
       throw new WorkbookRefusal(
         `The workbook's sheets span more than ${cells} cells or ${columns} columns. Delete any stray cells far below or to the right of the table.`,
       );
     if (row > sheet.row) sheet.column = 0;
     if (row < sheet.row || column <= sheet.column)
       throw new Error(`the cells of row ${row} are out of order`);
-    this.#append("\n".repeat(row - sheet.row) + ",".repeat(column - (sheet.column || 1)) + csvCell(text));
+    this.#append(
+      "\n".repeat(row - sheet.row) + ",".repeat(column - (sheet.column || 1)) + quoteCsvCell(text),
+    );
     sheet.row = row;
     sheet.column = column;
   }
@@ -110,7 +112,7 @@ class SheetWriter {
   endSheet(): Uint8Array<ArrayBuffer> {
     const { start, row, width } = this.#sheet;
     if (width > 0) this.#append("\n");
-    this.#earlierCells += row * width;
+    this.#cellsInEarlierSheets += row * width;
     this.#sheet = { start: this.#length, row: 1, column: 0, width: 0 };
     return this.#buffer.subarray(start, this.#length);
   }

@@ -1,12 +1,12 @@
 /** Builds small .xlsx workbooks for tests. */
 import { zipSync } from "fflate";
 
-const relations = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+const relationshipsNamespace = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
 
 /** A test cell: a string for a text cell, or a pair of the cell's XML attributes and its value. */
 type Cell = string | readonly [attributes: string, value: string];
 
-export const number = (stored: string): Cell => ["", stored];
+export const numericCell = (stored: string): Cell => ["", stored];
 
 export function sheetXml(rows: readonly (readonly Cell[])[]): string {
   const xml = rows.map((cells, i) => {
@@ -24,14 +24,18 @@ export function sheetXml(rows: readonly (readonly Cell[])[]): string {
  * Builds an .xlsx file from the XML of its sheets. Cell style 1 pads numbers with zeros, style 2 shows them as dates,
  * style 3 as yen, and style 4 with an exponent.
  */
-export function workbook(sheets: Readonly<Record<string, string>>, settings = "", strings = ""): Uint8Array {
+export function buildWorkbook(
+  sheets: Readonly<Record<string, string>>,
+  settings = "",
+  strings = "",
+): Uint8Array {
   const each = (xml: (name: string, n: number) => string): string =>
     Object.keys(sheets)
       .map((name, i) => xml(name, i + 1))
       .join("");
   const parts = {
-    "xl/workbook.xml": `<workbook xmlns:r="${relations}"><sheets>${each((name, n) => `<sheet name="${name}" sheetId="${n}" r:id="s${n}"/>`)}</sheets>${settings}</workbook>`,
-    "xl/_rels/workbook.xml.rels": `<Relationships><Relationship Id="f" Type="${relations}/styles" Target="styles.xml"/>${each((_, n) => `<Relationship Id="s${n}" Type="${relations}/worksheet" Target="worksheets/${n}.xml"/>`)}</Relationships>`,
+    "xl/workbook.xml": `<workbook xmlns:r="${relationshipsNamespace}"><sheets>${each((name, n) => `<sheet name="${name}" sheetId="${n}" r:id="s${n}"/>`)}</sheets>${settings}</workbook>`,
+    "xl/_rels/workbook.xml.rels": `<Relationships><Relationship Id="f" Type="${relationshipsNamespace}/styles" Target="styles.xml"/>${each((_, n) => `<Relationship Id="s${n}" Type="${relationshipsNamespace}/worksheet" Target="worksheets/${n}.xml"/>`)}</Relationships>`,
     "xl/sharedStrings.xml": `<sst>${strings}</sst>`,
     "xl/styles.xml":
       '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/><numFmt numFmtId="165" formatCode="[$¥-411]#,##0"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="14"/><xf numFmtId="165"/><xf numFmtId="11"/></cellXfs></styleSheet>',

@@ -2,25 +2,30 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { zipSync } from "fflate";
 import { openItemFile } from "../item-file.ts";
-import { readFile, rowsOf } from "../read-file.test-support.ts";
+import { collectRows, summarizeFile } from "../read-file.test-support.ts";
 import { cellFormat } from "./cell-format.ts";
-import { number, sheetXml, workbook } from "./workbook.test-support.ts";
+import { buildWorkbook, numericCell, sheetXml } from "./workbook.test-support.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";
 
 test("reading a workbook keeps the digits of skus, removes floating-point noise from numbers, and reports errors by row", async () => {
   const items = sheetXml([
     ["name", "sku", "price", "quantity"],
-    ["Two\nlines, &quot;ä&quot;", "00423", number("17.989999999999998"), number("2.9999999999999996")],
+    [
+      "Two\nlines, &quot;ä&quot;",
+      "00423",
+      numericCell("17.989999999999998"),
+      numericCell("2.9999999999999996"),
+    ],
     [],
-    ["Long", number("4.006381333931E12"), "1,50", "1.500"],
-    ["Padded", ['s="1"', "42"], number("1E-2"), number("0")],
-    ["Lost", number("1.23456789012345E+17"), number("1")],
-    ["Third", "", number("1.234")],
+    ["Long", numericCell("4.006381333931E12"), "1,50", "1.500"],
+    ["Padded", ['s="1"', "42"], numericCell("1E-2"), numericCell("0")],
+    ["Lost", numericCell("1.23456789012345E+17"), numericCell("1")],
+    ["Third", "", numericCell("1.234")],
     ["Broken", "", ['t="e"', "#REF!"]],
     ["Day", "", ['s="2"', "46000"]],
   ]);
-  const read = await readFile(workbook({ Help: sheetXml([["Fill in the price."]]), Items: items }));
+  const read = await summarizeFile(buildWorkbook({ Help: sheetXml([["Fill in the price."]]), Items: items }));
   assert.deepEqual(read.rows.slice(0, 4), [
     'Two lines, "ä" [00423] 1799 3',
     "Long [4006381333931] 150 1500",
@@ -38,10 +43,10 @@ test("a workbook with items in several sheets gives an error that asks for --she
   const sheet = (name: string): string =>
     sheetXml([
       ["name", "price"],
-      [name, number("1")],
+      [name, numericCell("1")],
     ]);
-  const file = workbook({ May: sheet("A"), June: sheet("B") });
-  const [asked, chosen] = await Promise.all([readFile(file), readFile(file, { sheet: "june" })]);
+  const file = buildWorkbook({ May: sheet("A"), June: sheet("B") });
+  const [asked, chosen] = await Promise.all([summarizeFile(file), summarizeFile(file, { sheet: "june" })]);
   assert.match(asked.rows.join(), /Several sheets .*"May", "June".* --sheet "May"/);
   assert.deepEqual(chosen.rows, ["B 100"]);
 });
@@ -49,7 +54,7 @@ test("a workbook with items in several sheets gives an error that asks for --she
 test("an oversized workbook is refused during unpacking, whatever size its zip directory claims", async (t) => {
   const limits: { unpackedBytes: number } = workbookLimits;
   t.mock.property(limits, "unpackedBytes", 2 ** 20);
-  const file = Buffer.from(workbook({ Items: " ".repeat(2 ** 20) }));
+  const file = Buffer.from(buildWorkbook({ Items: " ".repeat(2 ** 20) }));
   const lastEntry = file.lastIndexOf("PK\u0001\u0002");
   file.writeUInt32LE(10, lastEntry + 24);
   assert.match(JSON.stringify(await readSheetTexts(file)), /larger than 1 MiB when it is unpacked/);
@@ -59,24 +64,26 @@ test("a workbook with a cell far outside its table is refused, and so is a zip f
   const far =
     '<worksheet><sheetData><row r="900000"><c r="XFD900000"><v>1</v></c></row></sheetData></worksheet>';
   assert.match(
-    JSON.stringify(await readSheetTexts(workbook({ Items: far }))),
+    JSON.stringify(await readSheetTexts(buildWorkbook({ Items: far }))),
     /span more than 20000000 cells/,
   );
   const farRow = '<worksheet><sheetData><row><c r="A900000000"><v>1</v></c></row></sheetData></worksheet>';
-  assert.match(JSON.stringify(await readSheetTexts(workbook({ Items: farRow }))), /span more than/);
+  assert.match(JSON.stringify(await readSheetTexts(buildWorkbook({ Items: farRow }))), /span more than/);
   assert.match(
     JSON.stringify(await readSheetTexts(zipSync({ "content.xml": Buffer.from("<a/>") }))),
     /not \.xlsx/,
   );
 });
 
-async function textOf(sheet: string): Promise<string> {
-  const sheets = await readSheetTexts(workbook({ Items: sheet }));
+async function sheetToCsv(sheet: string): Promise<string> {
+  const sheets = await readSheetTexts(buildWorkbook({ Items: sheet }));
   return "problem" in sheets ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
 }
 
 test("a workbook cell in scientific format keeps its exponent, so that an import can recognise a corrupted sku", async () => {
-  const text = await textOf(sheetXml([[['s="4"', "12000"], ['s="4"', "4006381333930"], number("12000")]]));
+  const text = await sheetToCsv(
+    sheetXml([[['s="4"', "12000"], ['s="4"', "4006381333930"], numericCell("12000")]]),
+  );
   assert.match(text, /^1\.2E\+4.,4006381333930,12000\n$/);
 });
 
@@ -86,30 +93,30 @@ test("a formula without a saved value becomes #FORMULA!, but a formula whose val
     '<c r="D1" t="n"><f t="shared" si="0"/></c>',
   ];
   const sheet = `<worksheet><sheetData><row r="1">${cells.join("")}</row></sheetData></worksheet>`;
-  assert.equal(await textOf(sheet), "5,#FORMULA!,,#FORMULA!\n");
+  assert.equal(await sheetToCsv(sheet), "5,#FORMULA!,,#FORMULA!\n");
 });
 
 test("in a workbook that needs recalculation, a formula stored as 0 is refused, but only in a column that is imported", async () => {
   const rows = [
     ["name", "price", "margin"],
-    ["A", number("0")],
-    ["B", number("2"), number("0")],
+    ["A", numericCell("0")],
+    ["B", numericCell("2"), numericCell("0")],
   ];
   const Items = sheetXml(rows).replaceAll("<v>", "<f>X1</f><v>");
-  const lazy = await readFile(workbook({ Items }, '<calcPr fullCalcOnLoad="1"/>'));
+  const lazy = await summarizeFile(buildWorkbook({ Items }, '<calcPr fullCalcOnLoad="1"/>'));
   assert.match(lazy.rows.join("\n"), /^2: .* not computed.*\nB 200$/);
-  assert.equal(await textOf(Items), "name,price,margin\nA,0\nB,2,0\n");
+  assert.equal(await sheetToCsv(Items), "name,price,margin\nA,0\nB,2,0\n");
 });
 
 test("a price cell whose format shows another currency than the market's is refused", async () => {
-  const file = workbook({
+  const file = buildWorkbook({
     Items: sheetXml([
       ["name", "price"],
       ["A", ['s="3"', "1200"]],
     ]),
   });
-  assert.match((await readFile(file)).rows.join(), /^2: The price "1200" is formatted as ¥, .* USD/);
-  assert.deepEqual((await readFile(file, { currency: "CNY" })).rows, ["A 120000"]);
+  assert.match((await summarizeFile(file)).rows.join(), /^2: The price "1200" is formatted as ¥, .* USD/);
+  assert.deepEqual((await summarizeFile(file, { currency: "CNY" })).rows, ["A 120000"]);
   const signs = { '"R$" 0.00': "R$", '#,##0"円"': "円", "0\\ [$CHF]": "CHF", "\\£0;[Red]0": "£" };
   for (const [code, currency] of Object.entries(signs)) assert.deepEqual(cellFormat(164, code), { currency });
   for (const code of ["[$-411]0", "0.00\\ _€", '0 "PCS"', "General"])
@@ -127,13 +134,13 @@ test('date cells are read as UTC in both Excel date systems, and "available unti
       ["A", ['s="2"', `${day}.4166666666`], ['s="2"', `${day}`]],
     ]);
     const file = await openItemFile(
-      workbook({ Items }, settings),
+      buildWorkbook({ Items }, settings),
       { currency: "USD", decimals: 2 },
       async () => {},
     );
     assert.ok(!("problem" in file));
     const terms = { availableFrom: "2027-03-01 10:00:00Z", availableUntil: "2027-03-01 23:59:59.999Z" };
-    assert.deepEqual(rowsOf(file), [{ line: 2, name: "A", terms }]);
+    assert.deepEqual(collectRows(file), [{ line: 2, name: "A", terms }]);
     assert.match(file.notes.warnings()[0]?.warning ?? "", /read as UTC/);
   }
 });
@@ -145,7 +152,7 @@ test("a workbook's shared string is assembled from its rich-text parts, and coun
     "<si><r><t>Tea</t></r><r><t> </t></r><r><t>&#127861;_x0021_</t></r><rPh><t>cha</t></rPh></si>";
   const read = (length: number): ReturnType<typeof readSheetTexts> =>
     readSheetTexts(
-      workbook({ Items: sheetXml(Array.from({ length }, () => [['t="s"', "0"]])) }, "", strings),
+      buildWorkbook({ Items: sheetXml(Array.from({ length }, () => [['t="s"', "0"]])) }, "", strings),
     );
   assert.deepEqual(await read(10), [{ name: "Items", bytes: Buffer.from("Tea 🍵!\n".repeat(10)) }]);
   assert.match(JSON.stringify(await read(11)), /MiB of text/);
@@ -158,11 +165,14 @@ test("a sheet whose XML is larger than the reading thread's heap limit can still
     "</sheetData>",
     `$&${`<x>${" ".repeat(2 ** 15)}</x>`.repeat(1_000)}`,
   );
-  assert.deepEqual((await readFile(workbook({ Items }))).rows, ["A"]);
+  assert.deepEqual((await summarizeFile(buildWorkbook({ Items }))).rows, ["A"]);
 });
 
 test("a blank cell and an uncomputed formula stored as 0.0 are not read as the number zero", async () => {
-  const sheet = sheetXml([[number(" "), ['t="s"', "\n"], number("0.0")]]).replace("<v>0", "<f>X1</f>$&");
-  const file = workbook({ "&#127861;": sheet }, '<calcPr fullCalcOnLoad="1"/>');
+  const sheet = sheetXml([[numericCell(" "), ['t="s"', "\n"], numericCell("0.0")]]).replace(
+    "<v>0",
+    "<f>X1</f>$&",
+  );
+  const file = buildWorkbook({ "&#127861;": sheet }, '<calcPr fullCalcOnLoad="1"/>');
   assert.deepEqual(await readSheetTexts(file), [{ name: "🍵", bytes: Buffer.from(",,#FORMULA!\n") }]);
 });

@@ -1,7 +1,7 @@
 /** Reads each workbook (`.xlsx`) in its own short-lived thread. Only that thread loads the zip and XML libraries. */
 import { moduleUrl } from "../../../lib/module-url.ts";
 import { startThread } from "../../../lib/threads/start-thread.ts";
-import { type FileProblem, saveAsCsv } from "../cells/file-problem.ts";
+import { type FileProblem, saveAsCsvAdvice } from "../cells/file-problem.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import type { SheetText } from "./workbook-sheets.ts";
 
@@ -12,7 +12,7 @@ export const isWorkbook = (bytes: Uint8Array): boolean =>
 export async function readWorkbook(bytes: Uint8Array): Promise<readonly SheetText[] | FileProblem> {
   const limits = { maxOldGenerationSizeMb: workbookLimits.heapMiB, maxYoungGenerationSizeMb: 16 };
   const thread = startThread(moduleUrl("./workbook-thread.ts", import.meta.url), bytes, limits);
-  const tooMuch = { problem: `The workbook is too large or too complex to be read. ${saveAsCsv}` };
+  const tooMuch = { problem: `The workbook is too large or too complex to be read. ${saveAsCsvAdvice}` };
   const { promise, resolve, reject } = Promise.withResolvers<readonly SheetText[] | FileProblem>();
   const timer = setTimeout(() => resolve(tooMuch), workbookLimits.readMs);
   thread.on("message", resolve);

@@ -17,7 +17,7 @@ export class CorrelationTable<T> {
   #correlationIds: number[] = new Array<number>(slotsMin).fill(-1);
   readonly #overflow = new Map<number, T>();
   /** All correlation ids below this value have been deleted. Iteration starts here. */
-  #head = 1;
+  #oldestId = 1;
   #next = 1;
   #size = 0;
 
@@ -70,8 +70,8 @@ export class CorrelationTable<T> {
       this.#correlationIds[slot] = -1;
     } else if (!this.#overflow.delete(correlationId)) return;
     this.#size--;
-    if (this.#size === 0) this.#head = this.#next;
-    else while (this.get(this.#head) === undefined) this.#head++;
+    if (this.#size === 0) this.#oldestId = this.#next;
+    else while (this.get(this.#oldestId) === undefined) this.#oldestId++;
   }
 
   /** Yields the values, oldest first. During the iteration values may be deleted, but not added. */
@@ -80,7 +80,7 @@ export class CorrelationTable<T> {
   }
 
   *entries(): IterableIterator<[number, T]> {
-    for (let correlationId = this.#head; correlationId < this.#next; correlationId++) {
+    for (let correlationId = this.#oldestId; correlationId < this.#next; correlationId++) {
       const value = this.get(correlationId);
       if (value !== undefined) yield [correlationId, value];
     }

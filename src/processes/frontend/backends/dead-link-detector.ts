@@ -24,7 +24,7 @@ interface Silence {
 
 export class DeadLinkDetector {
   readonly #host: DeadLinkDetectorHost;
-  readonly #silences = new Map<number, Silence>();
+  readonly #silenceByLink = new Map<number, Silence>();
   #checkedMs: number;
 
   constructor(nowMs: number, host: DeadLinkDetectorHost) {
@@ -34,7 +34,7 @@ export class DeadLinkDetector {
 
   /** Resets the link's silence timer. Call it when data arrives or the link closes. */
   noteActivity(link: number): void {
-    this.#silences.delete(link);
+    this.#silenceByLink.delete(link);
   }
 
   tick(nowMs: number, peers: readonly Peer[]): void {
@@ -42,11 +42,11 @@ export class DeadLinkDetector {
     this.#checkedMs = nowMs;
     for (const { link, address } of peers) {
       if (link === 0 || address.key === undefined) continue;
-      const silence = this.#silences.get(link) ?? { ms: 0, isProbed: false };
-      this.#silences.set(link, silence);
+      const silence = this.#silenceByLink.get(link) ?? { ms: 0, isProbed: false };
+      this.#silenceByLink.set(link, silence);
       silence.ms += elapsedMs;
       if (silence.ms >= silenceTimes.disconnectAfterMs) {
-        this.#silences.delete(link);
+        this.#silenceByLink.delete(link);
         this.#host.disconnect(link);
       } else if (silence.ms >= silenceTimes.probeAfterMs && !silence.isProbed) {
         silence.isProbed = true;

@@ -6,7 +6,7 @@
 import type { ByteReader } from "../../../lib/bytes.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
 import { Dialer } from "../../../lib/net/dialer.ts";
-import type { Outgoing } from "../../../lib/net/frame.ts";
+import type { OutgoingFrame } from "../../../lib/net/frame.ts";
 import { type Hello, helloFrame } from "../../../protocol/hello.ts";
 
 /** A service and the number of its current link. The number is 0 while the service is disconnected. */
@@ -96,7 +96,7 @@ export class Links<P extends Peer> {
   }
 
   /** Sends a frame on the link. Returns false, and sends nothing, if the link is closed or its send buffer is full. */
-  send<T>(link: number, frame: Outgoing<T>, value: T): boolean {
+  send<T>(link: number, frame: OutgoingFrame<T>, value: T): boolean {
     return this.#byLink.get(link)?.dialer.send(frame, value) ?? false;
   }
 

@@ -31,7 +31,7 @@ class World {
    * Makes the replica on link `leader` the leader, using the link number as its term, and flushes all queued orders to
    * it.
    */
-  lead(leader: number, nowMs = 0, takes = true): void {
+  setLeader(leader: number, nowMs = 0, takes = true): void {
     this.outbox.leaderChanged(nowMs, { link: leader, term: leader });
     this.flush(nowMs, takes);
   }
@@ -46,7 +46,7 @@ class World {
   }
 }
 
-const outcomesOf = (settlements: readonly Settlement<string>[]): readonly string[] =>
+const describeSettlements = (settlements: readonly Settlement<string>[]): readonly string[] =>
   settlements.map(({ pending, outcome }) => {
     return `${pending.request}: ${outcome.kind === "reply" ? "reply" : outcome.code}`;
   });
@@ -58,9 +58,9 @@ describe("the outbox", () => {
     world.submit("b");
     world.flush();
     assert.deepEqual(world.sent, []);
-    world.lead(1);
+    world.setLeader(1);
     world.flush();
-    world.lead(2, 1);
+    world.setLeader(2, 1);
     assert.deepEqual(world.sent, ["1: a b", "2: a b"]);
     const { outbox } = world;
     assert.equal(outbox.resends, 2);
@@ -73,24 +73,26 @@ describe("the outbox", () => {
   test("fails a repeatedly refused order before its deadline, unless an earlier attempt may have been executed", () => {
     const world = new World();
     const refused = world.submit("refused");
-    world.lead(1);
+    world.setLeader(1);
     assert.equal(world.refuse(1, "unavailable", 1, refused), undefined);
     world.tick(leaderlessMs);
     const settlement = world.refuse(1, "unavailable", leaderlessMs, refused);
-    assert.deepEqual(outcomesOf(settlement === undefined ? [] : [settlement]), ["refused: unavailable"]);
+    assert.deepEqual(describeSettlements(settlement === undefined ? [] : [settlement]), [
+      "refused: unavailable",
+    ]);
     const doubtful = world.submit("doubtful");
     world.flush();
-    world.lead(2, 1);
+    world.setLeader(2, 1);
     assert.equal(world.refuse(2, "unavailable", leaderlessMs, doubtful), undefined);
   });
 
   const endings: readonly (readonly [what: string, happens: (world: World) => void, fate: FailureCode])[] = [
     ["was never handed to a link", () => {}, "unavailable"],
-    ["waits for a leader's answer", (world) => world.lead(1), "outcome-unknown"],
+    ["waits for a leader's answer", (world) => world.setLeader(1), "outcome-unknown"],
     [
       "was on a link that ended",
       (world) => {
-        world.lead(1);
+        world.setLeader(1);
         world.outbox.linkLost(1, 1);
       },
       "outcome-unknown",
@@ -98,7 +100,7 @@ describe("the outbox", () => {
     [
       "was on a link that took nothing",
       (world) => {
-        world.lead(1, 0, false);
+        world.setLeader(1, 0, false);
         world.outbox.linkLost(1, 1);
       },
       "unavailable",
@@ -108,7 +110,7 @@ describe("the outbox", () => {
         [
           `was refused with ${code}`,
           (world: World) => {
-            world.lead(1);
+            world.setLeader(1);
             world.refuse(1, code);
           },
           code === "outcome-unknown" ? code : "unavailable",
@@ -117,8 +119,8 @@ describe("the outbox", () => {
     [
       "was refused only by the second leader, the first having said nothing",
       (world) => {
-        world.lead(1);
-        world.lead(2, 1);
+        world.setLeader(1);
+        world.setLeader(2, 1);
         world.refuse(2, "not-leader", 2);
       },
       "outcome-unknown",
@@ -129,15 +131,15 @@ describe("the outbox", () => {
       const world = new World();
       world.submit("a");
       happens(world);
-      assert.deepEqual(outcomesOf(world.outbox.tick(deadlineMs - 1)), [], what);
-      assert.deepEqual(outcomesOf(world.outbox.tick(deadlineMs)), [`a: ${fate}`], what);
+      assert.deepEqual(describeSettlements(world.outbox.tick(deadlineMs - 1)), [], what);
+      assert.deepEqual(describeSettlements(world.outbox.tick(deadlineMs)), [`a: ${fate}`], what);
     }
   });
 
   test("resends a refused order only after the retry delay", () => {
     const world = new World();
     world.submit("a");
-    world.lead(1);
+    world.setLeader(1);
     world.refuse(1, "not-leader");
     world.tick(2);
     assert.equal(world.sent.length, 1);
@@ -159,7 +161,7 @@ describe("the outbox", () => {
   test("splits resent orders into frames of limited size", () => {
     const world = new World();
     for (const request of ["a", "b"]) world.submit(request, new Uint8Array(outboxLimits.frameBytes));
-    world.lead(1);
+    world.setLeader(1);
     assert.deepEqual(world.sent, ["1: a", "1: b"]);
   });
 });

@@ -14,17 +14,17 @@ import type { ReadReply } from "../../../protocol/service.ts";
 import { step } from "../testing/steps.test-support.ts";
 import { ReadDispatcher } from "./read-dispatcher.ts";
 
-const item: Query = { kind: "item", item: "FishCo" };
-const order: Query = { kind: "order", number: 1 };
-const items: Query = { kind: "items", after: 0, limit: 10 };
-const orders: Query = { kind: "orders", limit: 10 };
+const itemQuery: Query = { kind: "item", item: "FishCo" };
+const orderQuery: Query = { kind: "order", number: 1 };
+const itemsQuery: Query = { kind: "items", after: 0, limit: 10 };
+const ordersQuery: Query = { kind: "orders", limit: 10 };
 const stale: Freshness = { kind: "stale" };
 const latest: Freshness = { kind: "latest" };
 const atLeast: Freshness = { kind: "at-least", position: position(9) };
 const deadlineMs = 3_000;
 const { slowAfterMs, retryMs, avoidMs } = queryLimits;
 
-function rows(correlationId: number): ReadReply {
+function rowsReply(correlationId: number): ReadReply {
   return { kind: "rows", correlationId, position: position(1), more: false, rows: new Uint8Array() };
 }
 
@@ -32,7 +32,7 @@ function rows(correlationId: number): ReadReply {
 class World {
   readonly dispatcher = new ReadDispatcher();
   sent: { readonly link: number; readonly correlationId: number }[] = [];
-  readonly found: string[] = [];
+  readonly outcomes: string[] = [];
   readonly fromCatalog: boolean[] = [];
 
   constructor(links: readonly number[], leader?: number, catalogs: readonly number[] = []) {
@@ -41,7 +41,7 @@ class World {
   }
 
   /** Returns the links on which reads were sent since the previous call. */
-  links(): readonly number[] {
+  takeSentLinks(): readonly number[] {
     const links = this.sent.map(({ link }) => link);
     this.sent = [];
     return links;
@@ -50,7 +50,7 @@ class World {
   /** Queues a read, and sends it at once if `nowMs` is given. */
   ask(query: Query, freshness: Freshness, recipient: Recipient = "replica", nowMs?: number): void {
     this.dispatcher.ask(query, freshness, recipient, deadlineMs, ({ kind }, fromCatalog) => {
-      this.found.push(kind);
+      this.outcomes.push(kind);
       this.fromCatalog.push(fromCatalog);
     });
     if (nowMs !== undefined) this.flush(nowMs);
@@ -69,7 +69,7 @@ class World {
   }
 
   /** Advances the clock, ticking at the same interval as a front-end. */
-  pass(fromMs: number, toMs: number): void {
+  advanceTime(fromMs: number, toMs: number): void {
     for (let nowMs = fromMs; nowMs <= toMs; nowMs += 10) {
       this.dispatcher.tick(nowMs);
       this.flush(nowMs);
@@ -80,84 +80,84 @@ class World {
 describe("a read", () => {
   test("is tried at two or three replicas if all stay silent, and fails at its deadline", () => {
     const silences: readonly (readonly [Query, Freshness, times: number])[] = [
-      [item, stale, 3],
-      [order, stale, 3],
-      [item, atLeast, 2],
-      [order, atLeast, 2],
+      [itemQuery, stale, 3],
+      [orderQuery, stale, 3],
+      [itemQuery, atLeast, 2],
+      [orderQuery, atLeast, 2],
     ];
     for (const [query, freshness, times] of silences) {
       const world = new World([1, 2, 3]);
       world.ask(query, freshness, "replica", 0);
-      world.pass(0, deadlineMs - 10);
-      assert.deepEqual(world.found, []);
-      const links = world.links();
+      world.advanceTime(0, deadlineMs - 10);
+      assert.deepEqual(world.outcomes, []);
+      const links = world.takeSentLinks();
       assert.deepEqual([links.length, new Set(links).size], [times, times], query.kind + freshness.kind);
       world.dispatcher.tick(deadlineMs);
-      assert.deepEqual(world.found, ["failed"]);
+      assert.deepEqual(world.outcomes, ["failed"]);
     }
   });
 
   test("with a minimum position goes to the leader if a follower lags, and later reads avoid that follower", () => {
-    for (const query of [order, orders]) {
+    for (const query of [orderQuery, ordersQuery]) {
       const world = new World([1, 2, 3], 2);
       for (let i = 0; i < 3; i++) world.ask(query, atLeast, "replica", 0);
       for (const { link, correlationId } of world.sent)
-        if (link !== 3) world.dispatcher.answer(0, link, rows(correlationId));
+        if (link !== 3) world.dispatcher.answer(0, link, rowsReply(correlationId));
       const waiting = world.sent.find(({ link }) => link === 3);
-      world.pass(0, slowAfterMs);
+      world.advanceTime(0, slowAfterMs);
       assert.deepEqual(world.sent.at(-1), { link: 2, correlationId: waiting?.correlationId });
-      world.links();
-      for (let i = 0; i < 4; i++) world.ask(order, stale, "replica", slowAfterMs);
-      assert.ok(!world.links().includes(3));
+      world.takeSentLinks();
+      for (let i = 0; i < 4; i++) world.ask(orderQuery, stale, "replica", slowAfterMs);
+      assert.ok(!world.takeSentLinks().includes(3));
     }
   });
 
   test("that waits for a position at a silent leader is sent to another replica", () => {
     const world = new World([1], 1);
-    world.ask(order, atLeast, "replica", 0);
+    world.ask(orderQuery, atLeast, "replica", 0);
     world.dispatcher.linksChanged([1, 2], 1);
-    world.pass(0, slowAfterMs);
-    assert.deepEqual(world.links(), [1, 2]);
+    world.advanceTime(0, slowAfterMs);
+    assert.deepEqual(world.takeSentLinks(), [1, 2]);
   });
 
   test("that a replica refuses is sent to another at once, and that replica is avoided for a while", () => {
-    for (const query of [order, item]) {
+    for (const query of [orderQuery, itemQuery]) {
       const world = new World([1, 2]);
       world.ask(query, stale, "replica", 0);
-      const [first = 0] = world.links();
+      const [first = 0] = world.takeSentLinks();
       world.refuse(first);
       for (let i = 0; i < 2; i++) world.ask(query, stale, "replica", 0);
-      assert.deepEqual(world.links(), [3 - first, 3 - first, 3 - first]);
+      assert.deepEqual(world.takeSentLinks(), [3 - first, 3 - first, 3 - first]);
     }
   });
 
   test("that was sent to two replicas accepts the answer of either, once", () => {
     const world = new World([1, 2]);
-    world.ask(order, stale, "replica", 0);
-    world.pass(10, slowAfterMs);
+    world.ask(orderQuery, stale, "replica", 0);
+    world.advanceTime(10, slowAfterMs);
     assert.equal(new Set(world.sent.map(({ link }) => link)).size, 2);
     for (const { link, correlationId } of world.sent)
-      world.dispatcher.answer(slowAfterMs, link, rows(correlationId));
-    assert.deepEqual(world.found, ["rows"]);
+      world.dispatcher.answer(slowAfterMs, link, rowsReply(correlationId));
+    assert.deepEqual(world.outcomes, ["rows"]);
   });
 
   test("avoids a replica that was too slow for an earlier read, until that replica answers again", () => {
     const world = new World([1, 2]);
-    world.ask(order, stale, "replica", 0);
-    world.pass(10, slowAfterMs);
-    const [slow = 0] = world.links();
+    world.ask(orderQuery, stale, "replica", 0);
+    world.advanceTime(10, slowAfterMs);
+    const [slow = 0] = world.takeSentLinks();
     const nextLinks = (): Set<number> => {
-      for (let i = 0; i < 4; i++) world.ask(item, stale, "replica", slowAfterMs);
-      return new Set(world.links());
+      for (let i = 0; i < 4; i++) world.ask(itemQuery, stale, "replica", slowAfterMs);
+      return new Set(world.takeSentLinks());
     };
     assert.deepEqual(nextLinks(), new Set([3 - slow]));
-    world.dispatcher.answer(slowAfterMs, slow, rows(1));
+    world.dispatcher.answer(slowAfterMs, slow, rowsReply(1));
     assert.deepEqual(nextLinks(), new Set([1, 2]));
   });
 
   test("that needs the leader waits until there is one, and is retried with a delay after a refusal", () => {
     const world = new World([1, 2]);
-    world.ask(item, latest, "leader", 0);
+    world.ask(itemQuery, latest, "leader", 0);
     for (let nowMs = 0; nowMs < 10 * retryMs; nowMs += 10) {
       world.dispatcher.tick(nowMs);
       assert.equal(world.dispatcher.hasOutgoing, false, "something was done about it");
@@ -165,19 +165,19 @@ describe("a read", () => {
     const nowMs = 10 * retryMs;
     world.dispatcher.linksChanged([1, 2], 2);
     world.flush(nowMs);
-    assert.deepEqual(world.links(), [2]);
+    assert.deepEqual(world.takeSentLinks(), [2]);
     world.refuse(2, 1, nowMs);
-    world.pass(nowMs, nowMs + retryMs - 10);
-    assert.deepEqual(world.links(), []);
-    world.pass(nowMs + retryMs, nowMs + retryMs);
-    assert.deepEqual(world.links(), [2]);
+    world.advanceTime(nowMs, nowMs + retryMs - 10);
+    assert.deepEqual(world.takeSentLinks(), []);
+    world.advanceTime(nowMs + retryMs, nowMs + retryMs);
+    assert.deepEqual(world.takeSentLinks(), [2]);
   });
 
   test("fails at its own deadline, even if an older read has a later deadline", () => {
     const { dispatcher } = new World([1], 1);
     const failed: number[] = [];
     for (const untilMs of [3_000, 1_000])
-      dispatcher.ask(item, latest, "leader", untilMs, () => failed.push(untilMs));
+      dispatcher.ask(itemQuery, latest, "leader", untilMs, () => failed.push(untilMs));
     dispatcher.tick(1_000);
     assert.deepEqual([failed, dispatcher.size], [[1_000], 1]);
   });
@@ -189,60 +189,60 @@ describe("a read that catalogs may answer", () => {
 
   test("goes to the catalogs round robin, or to a replica if there is no catalog, and reports who answered", () => {
     const world = both();
-    for (let i = 0; i < 4; i++) world.ask(items, atLeast, "catalog", 0);
-    assert.deepEqual([...world.links()].sort(), [11, 11, 12, 12]);
-    world.dispatcher.answer(0, 11, rows(1));
+    for (let i = 0; i < 4; i++) world.ask(itemsQuery, atLeast, "catalog", 0);
+    assert.deepEqual([...world.takeSentLinks()].sort(), [11, 11, 12, 12]);
+    world.dispatcher.answer(0, 11, rowsReply(1));
     const without = new World([1], 1);
-    without.ask(item, atLeast, "catalog", 0);
-    assert.deepEqual(without.links(), [1]);
-    without.dispatcher.answer(0, 1, rows(1));
+    without.ask(itemQuery, atLeast, "catalog", 0);
+    assert.deepEqual(without.takeSentLinks(), [1]);
+    without.dispatcher.answer(0, 1, rowsReply(1));
     assert.deepEqual([...world.fromCatalog, ...without.fromCatalog], [true, false]);
   });
 
   test("goes to the next catalog at once after a refusal, and the refusing catalog is then avoided", () => {
     const world = both();
-    world.ask(item, atLeast, "catalog", 0);
+    world.ask(itemQuery, atLeast, "catalog", 0);
     world.refuse(11);
-    for (let i = 0; i < 2; i++) world.ask(item, atLeast, "catalog", avoidMs - 1);
-    assert.deepEqual(world.links(), [11, 12, 12, 12]);
-    for (let i = 0; i < 2; i++) world.ask(item, atLeast, "catalog", avoidMs);
-    assert.deepEqual(new Set(world.links()), new Set([11, 12]));
+    for (let i = 0; i < 2; i++) world.ask(itemQuery, atLeast, "catalog", avoidMs - 1);
+    assert.deepEqual(world.takeSentLinks(), [11, 12, 12, 12]);
+    for (let i = 0; i < 2; i++) world.ask(itemQuery, atLeast, "catalog", avoidMs);
+    assert.deepEqual(new Set(world.takeSentLinks()), new Set([11, 12]));
   });
 
   test("is not retried in a tight loop when the only catalog keeps refusing it", () => {
     const world = new World([], undefined, [11]);
-    world.ask(item, atLeast, "catalog", 0);
+    world.ask(itemQuery, atLeast, "catalog", 0);
     for (let nowMs = 0; nowMs < retryMs; nowMs += 5) {
       world.dispatcher.tick(nowMs);
       world.refuse(11, 1, nowMs);
     }
-    assert.ok(world.links().length <= queryLimits.catalogSwitches + 1);
+    assert.ok(world.takeSentLinks().length <= queryLimits.catalogSwitches + 1);
   });
 
   test("falls back from silent catalogs to a replica, even if it is a list query", () => {
-    for (const query of [item, items]) {
+    for (const query of [itemQuery, itemsQuery]) {
       const world = both();
       world.ask(query, atLeast, "catalog", 0);
-      world.pass(0, 3 * slowAfterMs);
-      const links = world.links();
+      world.advanceTime(0, 3 * slowAfterMs);
+      const links = world.takeSentLinks();
       assert.deepEqual([links.length, new Set(links.slice(0, 2))], [3, new Set([11, 12])]);
       assert.ok([1, 2].includes(links[2] ?? 0));
-      world.pass(3 * slowAfterMs, deadlineMs - 10);
-      assert.deepEqual(world.links(), [], "it waits where it is");
+      world.advanceTime(3 * slowAfterMs, deadlineMs - 10);
+      assert.deepEqual(world.takeSentLinks(), [], "it waits where it is");
     }
   });
 
   test("is sent again when the catalog's connection ends", () => {
     const world = both();
-    world.ask(item, atLeast, "catalog", 0);
-    const [first = 0] = world.links();
+    world.ask(itemQuery, atLeast, "catalog", 0);
+    const [first = 0] = world.takeSentLinks();
     for (const [catalogs, next] of [
       [[23 - first], [23 - first]],
       [[], [1, 2]],
     ] as const) {
       world.dispatcher.catalogsChanged(catalogs);
       world.flush(0);
-      const [link = 0, ...more] = world.links();
+      const [link = 0, ...more] = world.takeSentLinks();
       assert.ok((next as readonly number[]).includes(link) && more.length === 0);
     }
   });
@@ -274,7 +274,7 @@ test("the read dispatcher splits a large backlog of reads into frames of at most
 /** Random events for a read dispatcher. The clock only moves forward. */
 const randomEvent = fc.oneof(
   step("ask", {
-    query: fc.constantFrom(item, order, items, orders),
+    query: fc.constantFrom(itemQuery, orderQuery, itemsQuery, ordersQuery),
     freshness: fc.constantFrom(stale, latest, atLeast),
     recipient: fc.constantFrom<Recipient>("leader", "replica", "catalog"),
     forMs: fc.integer({ min: 0, max: 4_000 }),
@@ -340,7 +340,7 @@ test("under random events, every read is answered once by its deadline, and read
             if (attempt === undefined) break;
             const { correlationId, link } = attempt;
             const failed = { kind: "failed", correlationId, code: "unavailable" } as const;
-            dispatcher.answer(nowMs, link, now.fails ? failed : rows(correlationId));
+            dispatcher.answer(nowMs, link, now.fails ? failed : rowsReply(correlationId));
             break;
           }
           case "wait":

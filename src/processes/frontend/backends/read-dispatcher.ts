@@ -13,7 +13,7 @@
  */
 
 import { queryLimits } from "../../../api/http/request/limits.ts";
-import type { OnAnswer, ReadResult, Recipient } from "../../../api/http/services/replica-client.ts";
+import type { QueryCallback, ReadResult, Recipient } from "../../../api/http/services/replica-client.ts";
 import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
 import type { ReadReply } from "../../../protocol/service.ts";
 import { CorrelationTable } from "./correlation-table.ts";
@@ -28,7 +28,7 @@ interface LinkGroup {
 interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
   readonly recipient: Recipient;
   readonly deadlineMs: number;
-  readonly onAnswer: OnAnswer;
+  readonly onAnswer: QueryCallback;
   /**
    * The link on which the current attempt was sent. Undefined while the read is queued, or waits for a connection or a
    * retry.
@@ -71,7 +71,7 @@ const avoidedAsStopped = Number.POSITIVE_INFINITY;
 export class ReadDispatcher {
   readonly #pending = new CorrelationTable<PendingRead>();
   /** Schedules each pending read for its next action: a retry, a check for slowness, or its deadline. */
-  readonly #wheel = new TimerWheel<PendingRead>();
+  readonly #timers = new TimerWheel<PendingRead>();
   #outgoing: PendingRead[] = [];
   readonly #replicas: LinkGroup = { links: noLinks, nextIndex: 0 };
   readonly #followers: LinkGroup = { links: noLinks, nextIndex: 0 };
@@ -100,7 +100,7 @@ export class ReadDispatcher {
     freshness: Freshness,
     recipient: Recipient,
     deadlineMs: number,
-    onAnswer: OnAnswer,
+    onAnswer: QueryCallback,
   ): void {
     if (this.#pending.size >= queryLimits.pending) onAnswer({ kind: "failed", code: "unavailable" }, false);
     else this.#outgoing.push(this.#add(query, freshness, recipient, deadlineMs, onAnswer));
@@ -111,7 +111,7 @@ export class ReadDispatcher {
     freshness: Freshness,
     recipient: Recipient,
     deadlineMs: number,
-    onAnswer: OnAnswer,
+    onAnswer: QueryCallback,
   ): PendingRead {
     const read: PendingRead = {
       correlationId: this.#pending.next,
@@ -127,7 +127,7 @@ export class ReadDispatcher {
       ...noTimer,
     };
     this.#pending.add(read.correlationId, read);
-    this.#wheel.set(read, deadlineMs);
+    this.#timers.set(read, deadlineMs);
     return read;
   }
 
@@ -221,7 +221,13 @@ export class ReadDispatcher {
     }
   }
 
-  #route({ recipient, query, freshness, switchesLeft, overloadedGroup }: PendingRead): readonly LinkGroup[] {
+  #routeGroups({
+    recipient,
+    query,
+    freshness,
+    switchesLeft,
+    overloadedGroup,
+  }: PendingRead): readonly LinkGroup[] {
     if (recipient === "leader") return [this.#leader];
     if (recipient === "catalog") return [this.#catalogs, this.#replicas];
     if (recipient === "replica") {
@@ -243,7 +249,7 @@ export class ReadDispatcher {
     const { recipient, tried, overloadedGroup } = read;
     if (typeof recipient === "number") return recipient;
     let best: { readonly link: number; readonly untilMs: number } | undefined;
-    for (const group of this.#route(read)) {
+    for (const group of this.#routeGroups(read)) {
       const { links, nextIndex } = group;
       for (let at = nextIndex; at < nextIndex + links.length; at++) {
         const link = links[at % links.length] as number;
@@ -276,13 +282,13 @@ export class ReadDispatcher {
     const { recipient } = read;
     if (typeof recipient === "number") return this.#fail(read);
     if (recipient === "list")
-      read.overloadedGroup ??= this.#route(read).find(({ links }) => links.includes(link));
+      read.overloadedGroup ??= this.#routeGroups(read).find(({ links }) => links.includes(link));
     else if (recipient !== "leader") this.#avoidedUntil.set(link, nowMs + queryLimits.avoidMs);
     return read.switchesLeft > 0 ? this.#tryNextLink(read, link) : this.#retryLater(nowMs, read);
   }
 
   tick(nowMs: number): void {
-    for (const read of this.#wheel.takeDue(nowMs)) {
+    for (const read of this.#timers.takeDue(nowMs)) {
       if (read.deadlineMs <= nowMs) this.#fail(read);
       else if (read.link === undefined) this.#sendAgain(read);
       else this.#handleSlowRead(nowMs, read, read.link);
@@ -301,8 +307,8 @@ export class ReadDispatcher {
     }
     if (this.#avoidedUntil.get(link) !== avoidedAsStopped) this.#avoidedUntil.set(link, avoidedAsSilent);
     const isOther = (other: number): boolean => other !== link && !read.tried.includes(other);
-    if (this.#route(read).some(({ links }) => links.some(isOther))) this.#tryNextLink(read, link);
-    else this.#wheel.set(read, read.deadlineMs);
+    if (this.#routeGroups(read).some(({ links }) => links.some(isOther))) this.#tryNextLink(read, link);
+    else this.#timers.set(read, read.deadlineMs);
   }
 
   #tryNextLink(read: PendingRead, from: number): void {
@@ -313,7 +319,7 @@ export class ReadDispatcher {
 
   #sendAgain(read: PendingRead): void {
     read.link = undefined;
-    this.#wheel.set(read, read.deadlineMs);
+    this.#timers.set(read, read.deadlineMs);
     this.#outgoing.push(read);
   }
 
@@ -324,7 +330,7 @@ export class ReadDispatcher {
   }
 
   #schedule(read: PendingRead, atMs: number): void {
-    this.#wheel.set(read, Math.min(atMs, read.deadlineMs));
+    this.#timers.set(read, Math.min(atMs, read.deadlineMs));
   }
 
   #fail(read: PendingRead): void {
@@ -334,7 +340,7 @@ export class ReadDispatcher {
   #complete(read: PendingRead, found: ReadResult, fromCatalog: boolean): void {
     read.link = undefined;
     this.#pending.delete(read.correlationId);
-    this.#wheel.clear(read);
+    this.#timers.clear(read);
     read.onAnswer(found, fromCatalog);
   }
 }

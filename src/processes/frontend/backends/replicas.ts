@@ -6,19 +6,19 @@
  */
 
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
-import { clockTimes } from "../../../api/http/request/limits.ts";
+import { frontendTimes } from "../../../api/http/request/limits.ts";
 import type {
   Admission,
   ListQuery,
-  OnAnswer,
-  OnSettled,
+  QueryCallback,
   Recipient,
   ReplicaClient,
+  SubmissionCallback,
 } from "../../../api/http/services/replica-client.ts";
 import { latestRules } from "../../../app/schema.ts";
 import { type ByteReader, DecodeError } from "../../../lib/bytes.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
-import type { Outgoing } from "../../../lib/net/frame.ts";
+import type { OutgoingFrame } from "../../../lib/net/frame.ts";
 import { RestingTimer } from "../../../lib/net/resting-timer.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
@@ -38,8 +38,8 @@ import type { GateNotice } from "../../../protocol/service.ts";
 import {
   type LeadershipNotice,
   latestProtocol,
-  newerGate,
-  openGate,
+  newerGateNotice,
+  openGateNotice,
   protocolSince,
   type ReadReply,
   type RulesNotice,
@@ -55,7 +55,7 @@ interface Replica extends Peer {
   notice: LeadershipNotice | undefined;
 }
 
-function replicaAt(address: ServiceAddress): Replica & { link: number } {
+function createReplicaPeer(address: ServiceAddress): Replica & { link: number } {
   return { address, link: 0, notice: undefined };
 }
 
@@ -114,12 +114,12 @@ export interface ReplicasHost {
 
 export class Replicas implements ReplicaClient {
   readonly #host: ReplicasHost;
-  readonly #links: Links<Replica>;
-  readonly #catalogs: Links<Peer>;
-  readonly #outbox: Outbox<OnSettled>;
+  readonly #replicaLinks: Links<Replica>;
+  readonly #catalogLinks: Links<Peer>;
+  readonly #outbox: Outbox<SubmissionCallback>;
   readonly #reads = new ReadDispatcher();
-  readonly #traced = new TracedSubmissions();
-  readonly #deadLinks: DeadLinkDetector;
+  readonly #tracedSubmissions = new TracedSubmissions();
+  readonly #deadLinkDetector: DeadLinkDetector;
   readonly #timer: RestingTimer;
   #lastLink = 0;
   #leader: KnownLeader | undefined;
@@ -127,10 +127,10 @@ export class Replicas implements ReplicaClient {
   #lastLeaderMs: number;
   #flushScheduled = false;
   /**
-   * The position that `#reportAwaited` last reported to the leader, and when. The record expires, because a client may
+   * The position that `#reportAwaitedPosition` last reported to the leader, and when. The record expires, because a client may
    * have asked for a position that does not exist, which would suppress all further reports.
    */
-  #awaited = { position: 0, reportedMs: 0 };
+  #lastAwaitedReport = { position: 0, reportedMs: 0 };
   /**
    * The last time at which a request queued something for a replica or catalog. Used to detect that the front-end is
    * idle.
@@ -142,14 +142,14 @@ export class Replicas implements ReplicaClient {
    * The items that commands submitted since the last flush will change. The next flush claims them, that is,
    * acknowledges their cache invalidations in advance.
    */
-  #toClaim: ItemReference[] = [];
+  #itemsToClaim: ItemReference[] = [];
   #resendsReported = 0;
-  #rules: RulesNotice | undefined;
+  #rulesNotice: RulesNotice | undefined;
   #hasWork = false;
   #hasParts = false;
-  #gate = openGate;
+  #gate = openGateNotice;
   /** Callbacks that wait until the version of the market's rules is known. */
-  #awaitingRules: (() => void)[] = [];
+  #rulesVersionWaiters: (() => void)[] = [];
 
   constructor(
     config: Pick<FrontendConfig, "orders" | "catalogs" | "cluster" | "name">,
@@ -163,14 +163,14 @@ export class Replicas implements ReplicaClient {
     const { cluster, name } = config;
     const hello: Hello = { cluster, role: "frontend", name, id: latestRules, incarnation };
     const nextLink = (): number => ++this.#lastLink;
-    this.#links = new Links<Replica>(config.orders.map(replicaAt), hello, {
+    this.#replicaLinks = new Links<Replica>(config.orders.map(createReplicaPeer), hello, {
       nextLink,
       opened: ({ address }) => host.emit({ kind: "peer-connected", peer: address.name }),
       frame: (replica, kind, body) => this.#frameReceived(replica, kind, body),
       closed: (replica, link) => this.#linkClosed(replica, link),
     });
     const catalogs = config.catalogs.map((address) => ({ address, link: 0 }));
-    this.#catalogs = new Links<Peer>(catalogs, hello, {
+    this.#catalogLinks = new Links<Peer>(catalogs, hello, {
       nextLink,
       opened: ({ address }) => this.#catalogsChanged("peer-connected", address),
       frame: ({ link }, kind, body) => {
@@ -180,7 +180,7 @@ export class Replicas implements ReplicaClient {
       },
       closed: ({ address }) => this.#catalogsChanged("peer-lost", address),
     });
-    this.#deadLinks = new DeadLinkDetector(this.#lastLeaderMs, {
+    this.#deadLinkDetector = new DeadLinkDetector(this.#lastLeaderMs, {
       // Any answer shows that the link is alive, even a refusal.
       probe: (link) =>
         this.#reads.ask(
@@ -190,29 +190,31 @@ export class Replicas implements ReplicaClient {
           host.now() + silenceTimes.disconnectAfterMs,
           () => {},
         ),
-      disconnect: (link) => this.#links.reset(link),
+      disconnect: (link) => this.#replicaLinks.reset(link),
     });
-    this.#timer = new RestingTimer(clockTimes.tickMs, {
+    this.#timer = new RestingTimer(frontendTimes.tickMs, {
       tick: () => this.#tick(),
       restMs: () =>
         this.#isBusy
           ? 0
-          : Math.min(this.#isIdle ? clockTimes.idleMs : clockTimes.restMs, host.restMs(host.now())),
+          : Math.min(this.#isIdle ? frontendTimes.idleMs : frontendTimes.restMs, host.restMs(host.now())),
     });
   }
 
   get leader(): (KnownLeader & { readonly address: ServiceAddress }) | undefined {
     const leader = this.#leader;
-    const replica = leader && this.#links.peer(leader.link);
+    const replica = leader && this.#replicaLinks.peer(leader.link);
     return leader && replica && { ...leader, address: replica.address };
   }
 
   get isLeaderStalled(): boolean {
-    return this.#links.peer(this.#leader?.link ?? 0)?.notice?.stalled === true;
+    return this.#replicaLinks.peer(this.#leader?.link ?? 0)?.notice?.stalled === true;
   }
 
   get reached(): readonly number[] {
-    return this.#links.peers.flatMap(({ address, notice }) => (notice === undefined ? [] : address.id));
+    return this.#replicaLinks.peers.flatMap(({ address, notice }) =>
+      notice === undefined ? [] : address.id,
+    );
   }
 
   get leaderlessMs(): number {
@@ -220,11 +222,11 @@ export class Replicas implements ReplicaClient {
   }
 
   get rules(): RulesNotice | undefined {
-    return this.#rules;
+    return this.#rulesNotice;
   }
 
   understand(protocol: number): boolean {
-    return this.#links.peers.every(
+    return this.#replicaLinks.peers.every(
       ({ notice }) => notice === undefined || (notice.protocol ?? 1) >= protocol,
     );
   }
@@ -242,18 +244,18 @@ export class Replicas implements ReplicaClient {
   }
 
   get isWorkIdle(): boolean {
-    return this.#links.peer(this.#leader?.link ?? 0)?.notice?.isIdle === true;
+    return this.#replicaLinks.peer(this.#leader?.link ?? 0)?.notice?.isIdle === true;
   }
 
   whenRulesKnown(then: () => void): void {
-    if (this.#rules !== undefined || this.leaderlessMs >= orderTimes.leaderlessMs) then();
-    else this.#awaitingRules.push(then);
+    if (this.#rulesNotice !== undefined || this.leaderlessMs >= orderTimes.leaderlessMs) then();
+    else this.#rulesVersionWaiters.push(then);
   }
 
-  #notifyAwaitingRules(): void {
-    const awaiting = this.#awaitingRules;
+  #notifyRulesVersionWaiters(): void {
+    const awaiting = this.#rulesVersionWaiters;
     if (awaiting.length === 0) return;
-    this.#awaitingRules = [];
+    this.#rulesVersionWaiters = [];
     for (const then of awaiting) this.whenRulesKnown(then);
   }
 
@@ -262,7 +264,7 @@ export class Replicas implements ReplicaClient {
   }
 
   get hasTracedCommands(): boolean {
-    return this.#traced.size > 0;
+    return this.#tracedSubmissions.size > 0;
   }
 
   get pendingReads(): number {
@@ -274,11 +276,11 @@ export class Replicas implements ReplicaClient {
   }
 
   get connected(): number {
-    return this.#links.size;
+    return this.#replicaLinks.size;
   }
 
   get connectedCatalogs(): number {
-    return this.#catalogs.size;
+    return this.#catalogLinks.size;
   }
 
   admission(nowMs: number, orders: number): Admission {
@@ -293,16 +295,16 @@ export class Replicas implements ReplicaClient {
   submit(
     nowMs: number,
     command: Uint8Array,
-    settled: OnSettled,
+    settled: SubmissionCallback,
     toClaim?: readonly ItemReference[],
     trace?: TracedRequest,
   ): void {
-    if (toClaim !== undefined) this.#toClaim.push(...toClaim);
+    if (toClaim !== undefined) this.#itemsToClaim.push(...toClaim);
     if (this.#leader === undefined) trace?.step({ kind: "leader-awaited" });
     this.#outbox.submit(
       nowMs,
       command,
-      trace === undefined ? settled : this.#traced.add(trace, settled, toClaim !== undefined),
+      trace === undefined ? settled : this.#tracedSubmissions.add(trace, settled, toClaim !== undefined),
     );
     this.#scheduleFlush();
   }
@@ -312,13 +314,13 @@ export class Replicas implements ReplicaClient {
     freshness: Freshness,
     recipient: Recipient,
     deadlineMs: number,
-    onAnswer: OnAnswer,
+    onAnswer: QueryCallback,
   ): void {
     this.#reads.ask(query, freshness, recipient, deadlineMs, onAnswer);
     this.#scheduleFlush();
   }
 
-  askList(query: ListQuery, freshness: Freshness, deadlineMs: number, onAnswer: OnAnswer): void {
+  askList(query: ListQuery, freshness: Freshness, deadlineMs: number, onAnswer: QueryCallback): void {
     this.ask(query, freshness, "list", deadlineMs, onAnswer);
   }
 
@@ -326,13 +328,13 @@ export class Replicas implements ReplicaClient {
    * Sends a frame about the lease to the replica on this link. Returns false, and sends nothing, if the link
    * is closed.
    */
-  send<T>(link: number, frame: Outgoing<T>, value: T): boolean {
-    return this.#links.send(link, frame, value);
+  send<T>(link: number, frame: OutgoingFrame<T>, value: T): boolean {
+    return this.#replicaLinks.send(link, frame, value);
   }
 
   /** Replaces the set of order replicas. Requests in flight to a removed replica are resent to others. */
   replicasChanged(orders: readonly ServiceAddress[]): void {
-    this.#links.update(orders, replicaAt);
+    this.#replicaLinks.update(orders, createReplicaPeer);
   }
 
   /**
@@ -345,8 +347,8 @@ export class Replicas implements ReplicaClient {
 
   close(): void {
     this.#timer.close();
-    this.#links.close();
-    this.#catalogs.close();
+    this.#replicaLinks.close();
+    this.#catalogLinks.close();
   }
 
   /**
@@ -357,7 +359,7 @@ export class Replicas implements ReplicaClient {
   #frameReceived(replica: Replica, kind: number, body: ByteReader): void {
     const nowMs = this.#host.now();
     const { leaseHolder } = this.#host;
-    this.#deadLinks.noteActivity(replica.link);
+    this.#deadLinkDetector.noteActivity(replica.link);
     if (replica.link === this.#leader?.link) this.#lastAwakeMs = nowMs;
     switch (kind) {
       case serviceFrames.outcomes.kind:
@@ -373,7 +375,7 @@ export class Replicas implements ReplicaClient {
         replica.notice = serviceFrames.leadership.read(body);
         this.#rulesReceived(replica, replica.notice);
         this.#leadershipChanged(nowMs);
-        this.#notifyAwaitingRules();
+        this.#notifyRulesVersionWaiters();
         return;
       case serviceFrames.leaseGrant.kind:
         leaseHolder.granted(nowMs, replica.link, serviceFrames.leaseGrant.read(body));
@@ -402,14 +404,14 @@ export class Replicas implements ReplicaClient {
 
   #catalogsChanged(kind: "peer-connected" | "peer-lost", { name }: ServiceAddress): void {
     this.#host.emit({ kind, peer: name });
-    const links = this.#catalogs.peers.map(({ link }) => link).filter((link) => link !== 0);
+    const links = this.#catalogLinks.peers.map(({ link }) => link).filter((link) => link !== 0);
     this.#reads.catalogsChanged(links);
     this.#flush();
   }
 
   #repliesReceived(nowMs: number, link: number, replies: readonly ReadReply[]): void {
     if (this.#host.tracer?.isActive) {
-      const from = (this.#catalogs.peer(link) ?? this.#links.peer(link))?.address.name;
+      const from = (this.#catalogLinks.peer(link) ?? this.#replicaLinks.peer(link))?.address.name;
       for (const reply of replies) Object.assign(reply, { from });
     }
     for (const reply of replies) this.#reads.answer(nowMs, link, reply);
@@ -417,20 +419,20 @@ export class Replicas implements ReplicaClient {
   }
 
   #rulesReceived({ link }: Replica, { leading, rules, hasWork, gate, hasParts }: LeadershipNotice): void {
-    this.#gate = newerGate(this.#gate, gate);
+    this.#gate = newerGateNotice(this.#gate, gate);
     if (leading) {
-      this.#rules = rules ?? { version: 1, earlierKeys: false };
+      this.#rulesNotice = rules ?? { version: 1, earlierKeys: false };
       this.#hasWork = hasWork === true;
       this.#hasParts = hasParts === true;
     }
     if (rules === undefined) return;
-    this.#links.send(link, serviceFrames.knownRules, latestRules);
+    this.#replicaLinks.send(link, serviceFrames.knownRules, latestRules);
   }
 
   #linkClosed(replica: Replica, link: number): void {
     const nowMs = this.#host.now();
     replica.notice = undefined;
-    this.#deadLinks.noteActivity(link);
+    this.#deadLinkDetector.noteActivity(link);
     this.#outbox.linkLost(nowMs, link);
     this.#host.emit({ kind: "peer-lost", peer: replica.address.name });
     this.#leadershipChanged(nowMs);
@@ -440,7 +442,9 @@ export class Replicas implements ReplicaClient {
     const before = this.#leader;
     // Ignore replicas that have not sent a leadership notice yet. Such a process may be stopped, since its operating
     // system would still accept connections.
-    const responsive = this.#links.peers.filter(({ link, notice }) => link !== 0 && notice !== undefined);
+    const responsive = this.#replicaLinks.peers.filter(
+      ({ link, notice }) => link !== 0 && notice !== undefined,
+    );
     const leader = chooseLeader(responsive);
     if (before !== undefined) this.#lastLeaderMs = nowMs;
     this.#leader = leader;
@@ -468,9 +472,11 @@ export class Replicas implements ReplicaClient {
    * other machines, because those are monitored continuously (dead-link-detector.ts).
    */
   get #isIdle(): boolean {
-    const isUnused = this.#host.now() - this.#lastUsedMs > 2 * clockTimes.idleMs;
+    const isUnused = this.#host.now() - this.#lastUsedMs > 2 * frontendTimes.idleMs;
     const isWorking = this.#hasWork && !this.isWorkIdle;
-    return isUnused && !isWorking && this.#links.peers.every(({ address }) => address.key === undefined);
+    return (
+      isUnused && !isWorking && this.#replicaLinks.peers.every(({ address }) => address.key === undefined)
+    );
   }
 
   /**
@@ -479,16 +485,17 @@ export class Replicas implements ReplicaClient {
    */
   #wakeReplicas(nowMs: number): void {
     this.#lastAwakeMs = nowMs;
-    for (const { link, notice } of this.#links.peers)
-      if ((notice?.protocol ?? 1) >= protocolSince.wake) this.#links.send(link, serviceFrames.wake, {});
+    for (const { link, notice } of this.#replicaLinks.peers)
+      if ((notice?.protocol ?? 1) >= protocolSince.wake)
+        this.#replicaLinks.send(link, serviceFrames.wake, {});
   }
 
   #tick(): void {
     const nowMs = this.#host.now();
-    if (this.#isBusy && nowMs - this.#lastAwakeMs >= clockTimes.wakeMs) this.#wakeReplicas(nowMs);
+    if (this.#isBusy && nowMs - this.#lastAwakeMs >= frontendTimes.wakeMs) this.#wakeReplicas(nowMs);
     this.#host.leaseHolder.tick(nowMs);
-    this.#deadLinks.tick(nowMs, this.#links.peers);
-    this.#notifyAwaitingRules();
+    this.#deadLinkDetector.tick(nowMs, this.#replicaLinks.peers);
+    this.#notifyRulesVersionWaiters();
     for (const settlement of this.#outbox.tick(nowMs)) settlement.pending.request(settlement, nowMs);
     this.#reads.tick(nowMs);
     this.#flush();
@@ -514,54 +521,57 @@ export class Replicas implements ReplicaClient {
   #flush(): void {
     this.#host.beforeFlush();
     const nowMs = this.#host.now();
-    if (this.#toClaim.length > 0) this.#claim(nowMs);
+    if (this.#itemsToClaim.length > 0) this.#claimSubmittedItems(nowMs);
     if (this.#outbox.hasOutgoing) this.#outbox.flush(nowMs, this.#sendSubmissions);
     if (this.#reads.hasOutgoing) this.#reads.flush(nowMs, this.#sendReadRequests);
   }
 
-  #claim(nowMs: number): void {
-    const items = this.#toClaim;
-    this.#toClaim = [];
+  #claimSubmittedItems(nowMs: number): void {
+    const items = this.#itemsToClaim;
+    this.#itemsToClaim = [];
     const link = this.#leader?.link ?? 0;
-    const protocol = this.#links.peer(link)?.notice?.protocol ?? 1;
+    const protocol = this.#replicaLinks.peer(link)?.notice?.protocol ?? 1;
     const isClaimed = protocol >= protocolSince.claims && this.#host.leaseHolder.claim(nowMs, link, items);
-    this.#traced.claimed(isClaimed);
+    this.#tracedSubmissions.recordClaim(isClaimed);
   }
 
   /**
    * Tells the leader which position readers wait for. Followers, and through them catalogs, would otherwise learn of
    * the newest commit only with the next heartbeat.
    */
-  #reportAwaited(leader: number, requests: readonly ReadRequest[]): void {
-    if ((this.#links.peer(leader)?.notice?.protocol ?? 1) < protocolSince.awaited) return;
+  #reportAwaitedPosition(leader: number, requests: readonly ReadRequest[]): void {
+    if ((this.#replicaLinks.peer(leader)?.notice?.protocol ?? 1) < protocolSince.awaited) return;
     const nowMs = this.#host.now();
-    const reported = nowMs - this.#awaited.reportedMs < clockTimes.idleMs ? this.#awaited.position : 0;
+    const reported =
+      nowMs - this.#lastAwaitedReport.reportedMs < frontendTimes.idleMs
+        ? this.#lastAwaitedReport.position
+        : 0;
     let position: Position | undefined;
     for (const { freshness } of requests)
       if (freshness.kind === "at-least" && freshness.position > (position ?? reported))
         position = freshness.position;
     if (position === undefined) return;
-    this.#awaited = { position, reportedMs: nowMs };
-    this.#links.send(leader, serviceFrames.awaited, { position });
+    this.#lastAwaitedReport = { position, reportedMs: nowMs };
+    this.#replicaLinks.send(leader, serviceFrames.awaited, { position });
   }
 
   readonly #sendSubmissions = (
     link: number,
-    submissions: readonly PendingSubmission<OnSettled>[],
+    submissions: readonly PendingSubmission<SubmissionCallback>[],
   ): boolean => {
-    const leader = this.#traced.size > 0 ? this.#links.peer(link) : undefined;
+    const leader = this.#tracedSubmissions.size > 0 ? this.#replicaLinks.peer(link) : undefined;
     if (leader !== undefined)
-      for (const mark of this.#traced.sending(submissions, leader.address.name))
+      for (const mark of this.#tracedSubmissions.recordSending(submissions, leader.address.name))
         if ((leader.notice?.protocol ?? 1) >= protocolSince.traced)
-          this.#links.send(link, serviceFrames.traced, mark);
-    return this.#links.send(link, serviceFrames.submissions, submissions);
+          this.#replicaLinks.send(link, serviceFrames.traced, mark);
+    return this.#replicaLinks.send(link, serviceFrames.submissions, submissions);
   };
 
   readonly #sendReadRequests = (link: number, requests: readonly ReadRequest[]): boolean => {
     if (this.#leader !== undefined && link !== this.#leader.link)
-      this.#reportAwaited(this.#leader.link, requests);
-    const replica = this.#links.peer(link);
-    if (replica === undefined) return this.#catalogs.send(link, readRequests, requests);
+      this.#reportAwaitedPosition(this.#leader.link, requests);
+    const replica = this.#replicaLinks.peer(link);
+    if (replica === undefined) return this.#catalogLinks.send(link, readRequests, requests);
     const protocol = replica.notice?.protocol ?? 1;
     // Leave out queries that this replica's protocol version does not support, because they would make it disconnect.
     // Such reads time out. This happens if an older replica has connected since the read began.
@@ -571,6 +581,6 @@ export class Replicas implements ReplicaClient {
         : requests;
     const compatible =
       protocol < protocolSince.readDeadlines ? supported.map(downgradeToVersion1) : supported;
-    return this.#links.send(link, readRequests, compatible);
+    return this.#replicaLinks.send(link, readRequests, compatible);
   };
 }

@@ -12,8 +12,8 @@ import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { LeaseWorld, type Read } from "./leased-reads.test-support.ts";
 
 const link = 1;
-const item = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
-const page: CacheableRead = { kind: "page", topic: undefined };
+const itemById = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
+const pageRead: CacheableRead = { kind: "page", topic: undefined };
 
 /** Creates a simulated front-end that holds a lease and has cached the replies to these reads. */
 function worldWithWarmCache(...cached: readonly CacheableRead[]) {
@@ -23,7 +23,7 @@ function worldWithWarmCache(...cached: readonly CacheableRead[]) {
   world.deliver(true);
   for (const cacheable of cached) {
     world.read(cacheable);
-    world.answer(0, 0, false);
+    world.answerFill(0, 0, false);
   }
   const { reads } = world;
   return {
@@ -51,29 +51,29 @@ function worldWithWarmCache(...cached: readonly CacheableRead[]) {
 }
 
 test("while a front-end has claimed an item for a write, cached reads of that item and its page wait, but other reads do not", () => {
-  for (const reference of [item(2), { kind: "name", name: "ITEM2" } as const]) {
-    const { world, claim, end } = worldWithWarmCache(item(1), item(2), page);
-    claim(item(9));
-    assert.equal(world.read(page)?.answered, "shown");
+  for (const reference of [itemById(2), { kind: "name", name: "ITEM2" } as const]) {
+    const { world, claim, end } = worldWithWarmCache(itemById(1), itemById(2), pageRead);
+    claim(itemById(9));
+    assert.equal(world.read(pageRead)?.answered, "shown");
     claim(reference);
-    const reads: readonly (Read | undefined)[] = [item(1), item(2), page].map((cacheable) =>
+    const reads: readonly (Read | undefined)[] = [itemById(1), itemById(2), pageRead].map((cacheable) =>
       world.read(cacheable),
     );
     const answers = () => reads.map((read) => read?.answered);
     end(1);
     assert.deepEqual(answers(), ["shown", "no", "no"]);
     end(2);
-    assert.deepEqual([world.pending, ...answers()], [0, "shown", "shown", "shown"]);
+    assert.deepEqual([world.pendingFillCount, ...answers()], [0, "shown", "shown", "shown"]);
   }
 });
 
 test("a cache miss is fetched at once, and its reply waits only if the fetched item is claimed for a pending write", () => {
   const { world, claim, end } = worldWithWarmCache();
   claim({ kind: "name", name: "Item2" });
-  const [other, claimed] = [world.read(item(1)), world.read(item(2))];
-  world.answer(0, 0, false);
-  world.answer(0, 0, false);
-  const refilled = world.read(item(2));
+  const [other, claimed] = [world.read(itemById(1)), world.read(itemById(2))];
+  world.answerFill(0, 0, false);
+  world.answerFill(0, 0, false);
+  const refilled = world.read(itemById(2));
   assert.deepEqual([other?.answered, claimed?.answered, refilled?.answered], ["shown", "no", "no"]);
   end(1);
   assert.deepEqual([claimed?.answered, refilled?.answered], ["shown", "shown"]);
@@ -81,19 +81,19 @@ test("a cache miss is fetched at once, and its reply waits only if the fetched i
 
 test("a fetched item is not served if the front-end's own claimed write invalidated it during the fetch", () => {
   const { world, claim, cover, end } = worldWithWarmCache();
-  claim(item(2));
-  const read = world.read(item(2));
+  claim(itemById(2));
+  const read = world.read(itemById(2));
   cover(2);
   end(1);
-  world.answer(0, 0, false);
+  world.answerFill(0, 0, false);
   assert.equal(read?.answered, "no");
 });
 
 test("a read waits for the item claims that were open when it began, but not for later claims", () => {
-  const { world, claim, cover, end, readPastCache } = worldWithWarmCache(item(1));
-  claim(item(1));
-  const [cached, uncached] = [world.read(item(1)), readPastCache()];
-  claim(item(1));
+  const { world, claim, cover, end, readPastCache } = worldWithWarmCache(itemById(1));
+  claim(itemById(1));
+  const [cached, uncached] = [world.read(itemById(1)), readPastCache()];
+  claim(itemById(1));
   cover(2);
   assert.deepEqual([cached?.answered, uncached], ["no", []]);
   end(1);
@@ -101,13 +101,13 @@ test("a read waits for the item claims that were open when it began, but not for
 });
 
 test("reads that wait for a claim ignore end notices from other links or sessions, and continue without the cache when the lease expires", () => {
-  const { world, claim, readPastCache } = worldWithWarmCache(item(1));
-  claim(item(1));
-  const [cached, uncached] = [world.read(item(1)), readPastCache()];
+  const { world, claim, readPastCache } = worldWithWarmCache(itemById(1));
+  claim(itemById(1));
+  const [cached, uncached] = [world.read(itemById(1)), readPastCache()];
   world.reads.claimsEnded(0, link + 1, { session: 1, through: 1 });
   world.reads.claimsEnded(0, link, { session: 2, through: 1 });
   assert.equal(world.reads.waiting, 2);
-  world.pass(leaseTimes.leaseMs);
+  world.advanceTime(leaseTimes.leaseMs);
   world.tick();
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["unleased", ["unleased"], 0]);
 });
@@ -115,9 +115,9 @@ test("reads that wait for a claim ignore end notices from other links or session
 test("a front-end claims no items if a write names a SKU or too many items, or if the claim cannot reach the lease's leader", () => {
   const { world, claim, readPastCache } = worldWithWarmCache();
   claim({ kind: "sku", sku: "A-1" });
-  claim(...Array.from({ length: claimLimits.itemsPerClaim + 1 }, (_, i) => item(i + 1)));
-  world.reads.claim(0, link + 1, [item(1)]);
-  world.takesClaims = false;
-  claim(item(1));
+  claim(...Array.from({ length: claimLimits.itemsPerClaim + 1 }, (_, i) => itemById(i + 1)));
+  world.reads.claim(0, link + 1, [itemById(1)]);
+  world.acceptsClaims = false;
+  claim(itemById(1));
   assert.deepEqual([world.claims, readPastCache()], [[], [0]]);
 });

@@ -21,71 +21,71 @@ export class Claims {
    * Maps each claimed item's id or name to the number of the newest open claim on it. Entries are in ascending order of
    * claim number.
    */
-  readonly #keys = new Map<ClaimKey, number>();
+  readonly #newestClaimByKey = new Map<ClaimKey, number>();
   /** Pending reads, keyed by the claim that blocks them. */
-  readonly #waiters = new Map<number, ClaimWaiter[]>();
-  #waiting = 0;
+  readonly #waitersByClaim = new Map<number, ClaimWaiter[]>();
+  #waiterCount = 0;
   /** The number of the most recent claim. It is never reset, so that a later lease session never reuses a number. */
-  #lastNumber = 0;
-  #endedThrough = 0;
+  #lastClaimNumber = 0;
+  #lastEndedClaim = 0;
 
   /** The number for the next claim. */
   get next(): number {
-    return this.#lastNumber + 1;
+    return this.#lastClaimNumber + 1;
   }
 
   /** The number of the newest open claim, or 0 if none is open. */
   get newest(): number {
-    return this.#lastNumber > this.#endedThrough ? this.#lastNumber : 0;
+    return this.#lastClaimNumber > this.#lastEndedClaim ? this.#lastClaimNumber : 0;
   }
 
   get waiting(): number {
-    return this.#waiting;
+    return this.#waiterCount;
   }
 
   isOpen(claim: number): boolean {
-    return claim > this.#endedThrough;
+    return claim > this.#lastEndedClaim;
   }
 
   /** Records that a claim on these item ids or names was sent to the leader. The claim gets the number `this.next`. */
   add(keys: readonly ClaimKey[]): void {
-    this.#lastNumber++;
+    this.#lastClaimNumber++;
     for (const key of keys) {
-      this.#keys.delete(key);
-      this.#keys.set(key, this.#lastNumber);
+      this.#newestClaimByKey.delete(key);
+      this.#newestClaimByKey.set(key, this.#lastClaimNumber);
     }
   }
 
   includesAny(items: readonly ClaimableItem[]): boolean {
-    return items.some((item) => isClaimed(this.#keys, item));
+    return items.some((item) => isClaimed(this.#newestClaimByKey, item));
   }
 
   /** Makes a read wait until the claim ends. The caller must have checked `isOpen`. */
   wait(claim: number, waiter: ClaimWaiter): void {
-    this.#waiting++;
-    const waiters = this.#waiters.get(claim);
-    if (waiters === undefined) this.#waiters.set(claim, [waiter]);
+    this.#waiterCount++;
+    const waiters = this.#waitersByClaim.get(claim);
+    if (waiters === undefined) this.#waitersByClaim.set(claim, [waiter]);
     else waiters.push(waiter);
   }
 
   /** Ends the claims up to this number, and returns the reads that waited for them. */
   end(through: number): readonly ClaimWaiter[] {
     const resumed: ClaimWaiter[] = [];
-    while (this.#endedThrough < Math.min(through, this.#lastNumber)) {
-      const claim = ++this.#endedThrough;
-      for (const waiter of this.#waiters.get(claim) ?? []) resumed.push(waiter);
-      this.#waiters.delete(claim);
+    while (this.#lastEndedClaim < Math.min(through, this.#lastClaimNumber)) {
+      const claim = ++this.#lastEndedClaim;
+      for (const waiter of this.#waitersByClaim.get(claim) ?? []) resumed.push(waiter);
+      this.#waitersByClaim.delete(claim);
     }
-    this.#waiting -= resumed.length;
-    for (const [key, claim] of this.#keys) {
+    this.#waiterCount -= resumed.length;
+    for (const [key, claim] of this.#newestClaimByKey) {
       if (claim > through) break;
-      this.#keys.delete(key);
+      this.#newestClaimByKey.delete(key);
     }
     return resumed;
   }
 
   /** Ends all claims, and returns all waiting reads. */
   clear(): readonly ClaimWaiter[] {
-    return this.end(this.#lastNumber);
+    return this.end(this.#lastClaimNumber);
   }
 }

@@ -11,12 +11,17 @@ import { Lease } from "./lease.ts";
 const { renewEveryMs, leaseMs } = leaseTimes;
 const link = 7;
 
-function grantOf(request: number, session: number, remainingMs: number = leaseMs, inTerm = 1): LeaseGrant {
+function createGrant(
+  request: number,
+  session: number,
+  remainingMs: number = leaseMs,
+  inTerm = 1,
+): LeaseGrant {
   return { request, session, remainingMs, term: term(inTerm), start: position(5) };
 }
 
 /** Creates a lease with a known leader, and sends the given number of lease requests, the first at time 0. */
-function requestedLease(requests = 1): Lease {
+function createRequestedLease(requests = 1): Lease {
   const lease = new Lease();
   lease.leaderChanged({ link, term: 1 });
   for (let i = 0; i < requests; i++) assert.ok(lease.request(i * cacheLimits.newSessionEveryMs));
@@ -24,96 +29,96 @@ function requestedLease(requests = 1): Lease {
 }
 
 /** Creates a lease that was requested at time 0 and granted at once, as session 3. */
-function held(): Lease {
-  const lease = requestedLease();
-  assert.deepEqual(lease.granted(0, link, grantOf(1, 3)), [{ kind: "began", session: 3, start: 5 }]);
+function createHeldLease(): Lease {
+  const lease = createRequestedLease();
+  assert.deepEqual(lease.granted(0, link, createGrant(1, 3)), [{ kind: "began", session: 3, start: 5 }]);
   return lease;
 }
 
-const ended = (notifyLeader: boolean) => [{ kind: "ended", session: 3, link, notifyLeader }];
+const sessionEndedChanges = (notifyLeader: boolean) => [{ kind: "ended", session: 3, link, notifyLeader }];
 
 describe("a lease", () => {
   test("is not requested while there is no leader, and not held before it is granted", () => {
     assert.equal(new Lease().request(0), undefined);
-    const lease = requestedLease();
+    const lease = createRequestedLease();
     assert.deepEqual([lease.holds(0), lease.session], [false, undefined]);
   });
 
   test("expires relative to when its request was sent, not to when the grant arrived", () => {
-    const lease = requestedLease(2);
+    const lease = createRequestedLease(2);
     const sentMs = cacheLimits.newSessionEveryMs;
-    lease.granted(sentMs + 90, link, grantOf(2, 3, 200));
+    lease.granted(sentMs + 90, link, createGrant(2, 3, 200));
     assert.deepEqual([lease.holds(sentMs + 199.999), lease.holds(sentMs + 200)], [true, false]);
-    const late = requestedLease();
-    assert.deepEqual(late.granted(leaseMs, link, grantOf(1, 3)), []);
+    const late = createRequestedLease();
+    assert.deepEqual(late.granted(leaseMs, link, createGrant(1, 3)), []);
     assert.equal(late.session, undefined);
   });
 
   test("is renewed at regular intervals, and a renewal can extend it but never shorten it", () => {
-    const lease = held();
+    const lease = createHeldLease();
     assert.equal(lease.request(renewEveryMs - 1), undefined);
     assert.deepEqual(lease.request(renewEveryMs), { link, request: { request: 2, session: 3 } });
     assert.equal(lease.request(renewEveryMs + 1), undefined);
-    assert.deepEqual(lease.granted(renewEveryMs + 5, link, grantOf(2, 3)), []);
+    assert.deepEqual(lease.granted(renewEveryMs + 5, link, createGrant(2, 3)), []);
     lease.request(2 * renewEveryMs);
-    lease.granted(2 * renewEveryMs, link, grantOf(3, 3, 1));
+    lease.granted(2 * renewEveryMs, link, createGrant(3, 3, 1));
     assert.equal(lease.holds(renewEveryMs + leaseMs - 1), true);
   });
 
   test("reports its expiry exactly once, and is not revived by a renewal that arrives too late", () => {
-    const lease = held();
+    const lease = createHeldLease();
     lease.request(200);
     assert.deepEqual(lease.expire(leaseMs - 1), []);
-    assert.deepEqual(lease.granted(leaseMs, link, grantOf(2, 3)), ended(true));
+    assert.deepEqual(lease.granted(leaseMs, link, createGrant(2, 3)), sessionEndedChanges(true));
     assert.deepEqual(lease.expire(leaseMs), []);
     assert.equal(lease.holds(leaseMs), false);
     assert.deepEqual(lease.request(leaseMs)?.request, { request: 3, session: 0 });
   });
 
   test("ignores grants for superseded, forgotten or unsent requests, and grants from another link or an older term", () => {
-    const lease = held();
+    const lease = createHeldLease();
     for (const atMs of [50, 100]) lease.request(atMs);
-    lease.granted(110, link, grantOf(3, 3, 10));
-    for (const request of [2, 8]) assert.deepEqual(lease.granted(111, link, grantOf(request, 9)), []);
+    lease.granted(110, link, createGrant(3, 3, 10));
+    for (const request of [2, 8]) assert.deepEqual(lease.granted(111, link, createGrant(request, 9)), []);
     lease.request(150);
-    assert.deepEqual(lease.granted(160, link + 1, grantOf(4, 9)), []);
-    assert.deepEqual(lease.granted(160, link, grantOf(4, 9, leaseMs, 0)), []);
+    assert.deepEqual(lease.granted(160, link + 1, createGrant(4, 9)), []);
+    assert.deepEqual(lease.granted(160, link, createGrant(4, 9, leaseMs, 0)), []);
     assert.equal(lease.session, 3);
-    const forgetful = requestedLease(cacheLimits.requestsRemembered + 1);
-    assert.deepEqual(forgetful.granted(0, link, grantOf(1, 3, 1e6)), []);
+    const forgetful = createRequestedLease(cacheLimits.requestsRemembered + 1);
+    assert.deepEqual(forgetful.granted(0, link, createGrant(1, 3, 1e6)), []);
   });
 
   test("ends its session when a grant arrives for a different session or Raft term", () => {
     for (const [grant, began] of [
-      [grantOf(2, 4), [{ kind: "began", session: 4, start: 5 }]],
-      [grantOf(2, 3, leaseMs, 2), []],
+      [createGrant(2, 4), [{ kind: "began", session: 4, start: 5 }]],
+      [createGrant(2, 3, leaseMs, 2), []],
     ] as const) {
-      const lease = held();
+      const lease = createHeldLease();
       lease.request(50);
-      assert.deepEqual(lease.granted(60, link, grant), [...ended(false), ...began]);
+      assert.deepEqual(lease.granted(60, link, grant), [...sessionEndedChanges(false), ...began]);
     }
   });
 
   test("ends when the leader or term changes, but survives a repeated notice from the same leader", () => {
     for (const leader of [{ link: 8, term: 1 }, { link, term: 2 }, undefined]) {
-      const lease = held();
+      const lease = createHeldLease();
       assert.deepEqual(lease.leaderChanged({ link, term: 1 }), []);
       assert.equal(lease.holds(0), true);
-      assert.deepEqual(lease.leaderChanged(leader), ended(true));
+      assert.deepEqual(lease.leaderChanged(leader), sessionEndedChanges(true));
       assert.equal(lease.holds(0), false);
       assert.equal(lease.request(0)?.link, leader?.link);
     }
   });
 
   test("is not requested again for one lease duration after the leader recalls it, and never again after stop()", () => {
-    const lease = held();
+    const lease = createHeldLease();
     lease.request(50);
-    assert.deepEqual(lease.recalled(60, link, 3), ended(false));
-    assert.deepEqual(lease.granted(61, link, grantOf(2, 4)), []);
+    assert.deepEqual(lease.recalled(60, link, 3), sessionEndedChanges(false));
+    assert.deepEqual(lease.granted(61, link, createGrant(2, 4)), []);
     assert.equal(lease.request(60 + leaseMs - 1), undefined);
     assert.ok(lease.request(60 + leaseMs));
-    const stopped = held();
-    assert.deepEqual(stopped.stop(), ended(true));
+    const stopped = createHeldLease();
+    assert.deepEqual(stopped.stop(), sessionEndedChanges(true));
     assert.equal(stopped.request(1_000), undefined);
     assert.deepEqual(stopped.stop(), []);
   });
@@ -166,7 +171,7 @@ test("for any event sequence, a lease never outlasts its grants, and each sessio
             const request = last - now.back;
             const untilMs = (sentMs.get(request) ?? 0) + now.remainingMs;
             const before = held;
-            const grant = grantOf(request, now.session, now.remainingMs, now.term);
+            const grant = createGrant(request, now.session, now.remainingMs, now.term);
             note(lease.granted(nowMs, leader.link, grant), untilMs);
             if (held === now.session && before === held) validMs = Math.max(validMs, untilMs);
             break;

@@ -6,7 +6,7 @@
  * heartbeat round that a majority confirmed, and grants the time that remains when it answers, which is after the
  * request was sent. So a network delay shortens the lease and never extends it.
  *
- * Expiry is final. Once the clock reaches `#untilMs`, the session is over for good, even if the leader has renewed it
+ * Expiry is final. Once the clock reaches `#expiresAtMs`, the session is over for good, even if the leader has renewed it
  * and the grant is waiting in a socket. This avoids having to prove that the cache missed no change during the gap.
  */
 
@@ -50,20 +50,20 @@ const distantPastMs = Number.NEGATIVE_INFINITY;
 
 export class Lease {
   #leader: LeaseLeader | undefined;
-  #held: HeldLease | undefined;
+  #heldLease: HeldLease | undefined;
   /** The time at which the lease expires. */
-  #untilMs = distantPastMs;
+  #expiresAtMs = distantPastMs;
   #nextRequestMs = distantPastMs;
   #lastRequest = 0;
   /** The number of the newest lease request that was granted. Grants for older requests are ignored. */
-  #lastGranted = 0;
+  #lastGrantedRequest = 0;
   /** The recent lease requests sent to the current leader, keyed by request number. */
-  readonly #sent = new Map<number, SentRequest>();
+  readonly #sentRequests = new Map<number, SentRequest>();
   #stopped = false;
 
   /** Whether the lease is valid at this time, so that cached replies may be used. */
   holds(nowMs: number): boolean {
-    return nowMs < this.#untilMs;
+    return nowMs < this.#expiresAtMs;
   }
 
   /** The time at which the next lease request or renewal is due. */
@@ -73,30 +73,30 @@ export class Lease {
 
   /** The current session, which may have expired since the last check. Undefined without a session. */
   get session(): number | undefined {
-    return this.#held?.session;
+    return this.#heldLease?.session;
   }
 
   /** Returns the current lease session if it was granted on this link, and otherwise undefined. Call `expire` first. */
-  sessionOf(link: number): number | undefined {
-    return this.#held?.link === link ? this.#held.session : undefined;
+  sessionOnLink(link: number): number | undefined {
+    return this.#heldLease?.link === link ? this.#heldLease.session : undefined;
   }
 
   /** Records that the leader has changed or is unknown. Losing the connection to the leader counts as a change. */
   leaderChanged(leader: LeaseLeader | undefined): readonly LeaseChange[] {
     if (leader?.link === this.#leader?.link && leader?.term === this.#leader?.term) return noChanges;
-    if (leader?.link !== this.#leader?.link) this.#sent.clear();
+    if (leader?.link !== this.#leader?.link) this.#sentRequests.clear();
     this.#leader = leader;
     this.#nextRequestMs = distantPastMs;
-    const held = this.#held;
+    const held = this.#heldLease;
     // Keep a lease that already belongs to this leader and term: a grant may report a new term before the leadership
     // notice does.
     if (held === undefined || (held.link === leader?.link && held.term >= leader.term)) return noChanges;
-    return this.#end(true);
+    return this.#endSession(true);
   }
 
   /** Ends the session if it has expired. To be called with a fresh clock reading before any other step. */
   expire(nowMs: number): readonly LeaseChange[] {
-    return this.#held === undefined || nowMs < this.#untilMs ? noChanges : this.#end(true);
+    return this.#heldLease === undefined || nowMs < this.#expiresAtMs ? noChanges : this.#endSession(true);
   }
 
   /**
@@ -106,38 +106,38 @@ export class Lease {
   request(nowMs: number): { readonly link: number; readonly request: LeaseRequest } | undefined {
     const leader = this.#leader;
     if (leader === undefined || this.#stopped || nowMs < this.#nextRequestMs) return undefined;
-    const held = this.#held;
-    assert(held === undefined || nowMs < this.#untilMs, "an expired lease must not be renewed");
+    const held = this.#heldLease;
+    assert(held === undefined || nowMs < this.#expiresAtMs, "an expired lease must not be renewed");
     this.#nextRequestMs =
       nowMs + (held === undefined ? cacheLimits.newSessionEveryMs : leaseTimes.renewEveryMs);
     const request = ++this.#lastRequest;
     const session = held?.session ?? 0;
-    this.#sent.set(request, { sentMs: nowMs, session });
-    this.#sent.delete(request - cacheLimits.requestsRemembered);
+    this.#sentRequests.set(request, { sentMs: nowMs, session });
+    this.#sentRequests.delete(request - cacheLimits.requestsRemembered);
     return { link: leader.link, request: { request, session } };
   }
 
   granted(nowMs: number, link: number, grant: LeaseGrant): readonly LeaseChange[] {
     const lapsed = this.expire(nowMs);
-    const sent = this.#sent.get(grant.request);
+    const sent = this.#sentRequests.get(grant.request);
     const leader = this.#leader;
     if (sent === undefined || leader?.link !== link || this.#stopped) return lapsed;
-    if (grant.request <= this.#lastGranted || grant.term < leader.term) return lapsed;
-    const held = this.#held;
+    if (grant.request <= this.#lastGrantedRequest || grant.term < leader.term) return lapsed;
+    const held = this.#heldLease;
     if (held !== undefined && grant.term < held.term) return lapsed;
-    this.#lastGranted = grant.request;
+    this.#lastGrantedRequest = grant.request;
     const untilMs = sent.sentMs + grant.remainingMs;
     if (held !== undefined && grant.session === held.session && grant.term === held.term) {
       // A renewal can only extend the lease: an earlier, longer grant stays valid.
-      this.#untilMs = Math.max(this.#untilMs, untilMs);
+      this.#expiresAtMs = Math.max(this.#expiresAtMs, untilMs);
       return lapsed;
     }
-    const ended = held === undefined ? lapsed : this.#end(false);
+    const ended = held === undefined ? lapsed : this.#endSession(false);
     // Do not start a session from an expired grant, or from a renewal of a session that this front-end has given up or
     // that cannot exist in the grant's term.
     if (grant.session === sent.session || nowMs >= untilMs) return ended;
-    this.#held = { session: grant.session, term: grant.term, link };
-    this.#untilMs = untilMs;
+    this.#heldLease = { session: grant.session, term: grant.term, link };
+    this.#expiresAtMs = untilMs;
     this.#nextRequestMs = Math.min(this.#nextRequestMs, sent.sentMs + leaseTimes.renewEveryMs);
     return [...ended, { kind: "began", session: grant.session, start: grant.start }];
   }
@@ -149,8 +149,8 @@ export class Lease {
   recalled(nowMs: number, link: number, session: number): readonly LeaseChange[] {
     if (link !== this.#leader?.link) return noChanges;
     // Ignore grants that are still in flight: one of them could start the very session that is being recalled.
-    this.#lastGranted = this.#lastRequest;
-    const changes = this.#held?.session === session ? this.#end(false) : noChanges;
+    this.#lastGrantedRequest = this.#lastRequest;
+    const changes = this.#heldLease?.session === session ? this.#endSession(false) : noChanges;
     this.#nextRequestMs = nowMs + leaseTimes.leaseMs;
     return changes;
   }
@@ -163,15 +163,15 @@ export class Lease {
 
   /** Ends the current session, and ignores any grants still in flight. A new lease can be requested later. */
   release(): readonly LeaseChange[] {
-    this.#lastGranted = this.#lastRequest;
-    return this.#held === undefined ? noChanges : this.#end(true);
+    this.#lastGrantedRequest = this.#lastRequest;
+    return this.#heldLease === undefined ? noChanges : this.#endSession(true);
   }
 
-  #end(notifyLeader: boolean): readonly LeaseChange[] {
-    const held = this.#held;
+  #endSession(notifyLeader: boolean): readonly LeaseChange[] {
+    const held = this.#heldLease;
     assert(held !== undefined, "cannot end a lease session while none is held");
-    this.#held = undefined;
-    this.#untilMs = distantPastMs;
+    this.#heldLease = undefined;
+    this.#expiresAtMs = distantPastMs;
     // A new lease is requested at once.
     this.#nextRequestMs = distantPastMs;
     return [{ kind: "ended", session: held.session, link: held.link, notifyLeader }];

@@ -5,15 +5,15 @@ import { createServer, type Socket } from "node:net";
 import { afterEach, before, describe, test } from "node:test";
 import { present } from "../../../lib/assert.ts";
 import type { FakeReplica } from "../testing/fake-replica.test-support.ts";
-import { type Answer, raw, shareWorld, until, worldFor } from "../testing/fake-world.test-support.ts";
+import { type Answer, sendRaw, shareWorld, until, worldFor } from "../testing/fake-world.test-support.ts";
 
 /** The lease lasts long enough not to expire on a busy test machine. Tests that need it to end do so explicitly. */
 const leaseMs = 2_000;
-const fish = { name: "FishCo", quantity: 1 };
+const fishOrder = { name: "FishCo", quantity: 1 };
 
-const cacheOf = ({ headers }: Answer): string | null => headers.get("x-cache");
-const positionOf = ({ headers }: Answer): string | null => headers.get("bazaar-position");
-const timingOf = ({ headers }: Answer): string =>
+const cacheHeader = ({ headers }: Answer): string | null => headers.get("x-cache");
+const positionHeader = ({ headers }: Answer): string | null => headers.get("bazaar-position");
+const serverTimingNames = ({ headers }: Answer): string =>
   (headers.get("server-timing") ?? "").replace(/;dur=[\d.]+/g, "");
 
 describe("a front-end with a lease", () => {
@@ -27,19 +27,19 @@ describe("a front-end with a lease", () => {
   });
   afterEach(() => {
     leader.leases.commits = true;
-    leader.leases.pushes = true;
+    leader.leases.pushesRows = true;
     other.lags = false;
   });
 
   const questions = (): number => leader.questions + other.questions;
   const catalogQuestions = (): number =>
-    world.catalogs.reduce((sum, catalog) => sum + catalog.questions.length, 0);
+    world.catalogs.reduce((sum, catalog) => sum + catalog.readRequests.length, 0);
 
   /** Reads until the reply comes from the cache. */
   async function warmed(path: string): Promise<Answer> {
     for (let i = 0; i < 2_000; i++) {
       const answer = await world.get(path);
-      if (cacheOf(answer) === "hit") return answer;
+      if (cacheHeader(answer) === "hit") return answer;
     }
     return assert.fail(`${path} is never kept`);
   }
@@ -76,19 +76,19 @@ describe("a front-end with a lease", () => {
     const spellings = ["FishCo", "1", "%46ishCo", "fishCO"].map((name) => `/stocks/${name}`);
     for (const path of [...spellings, "/api/stocks/FishCo", "/api/stocks/1"]) {
       const again = await world.get(path);
-      assert.deepEqual([cacheOf(again), timingOf(again)], ["hit", "frontend"], path);
-      assert.deepEqual([again.body, positionOf(again)], [first.body, positionOf(first)]);
+      assert.deepEqual([cacheHeader(again), serverTimingNames(again)], ["hit", "frontend"], path);
+      assert.deepEqual([again.body, positionHeader(again)], [first.body, positionHeader(first)]);
     }
     const head = "HEAD /stocks/FishCo HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
-    assert.match(await raw(world.port, head), /x-cache: hit.*\r\n\r\n$/is);
+    assert.match(await sendRaw(world.port, head), /x-cache: hit.*\r\n\r\n$/is);
     assert.equal(questions() + catalogQuestions(), asked);
   });
 
   test("marks the first read of an item as a cache miss answered by a catalog, and the second as a hit", async () => {
     const asked = questions();
     const miss = await world.get("/stocks/BoarCo");
-    assert.deepEqual([cacheOf(miss), timingOf(miss)], ["miss", "frontend, catalog"]);
-    assert.equal(cacheOf(await world.get("/stocks/BoarCo")), "hit");
+    assert.deepEqual([cacheHeader(miss), serverTimingNames(miss)], ["miss", "frontend, catalog"]);
+    assert.equal(cacheHeader(await world.get("/stocks/BoarCo")), "hit");
     assert.equal(questions(), asked);
   });
 
@@ -98,7 +98,7 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks");
     assert.equal((await warmed("/stocks?topic=a%20topic")).body.list.length, 1);
     for (const query of ["limit=100", "topic=a+topic"])
-      assert.equal(cacheOf(await world.get(`/stocks?${query}`)), "hit", query);
+      assert.equal(cacheHeader(await world.get(`/stocks?${query}`)), "hit", query);
     const uncached = [
       "limit=2",
       "q=Fish",
@@ -107,7 +107,8 @@ describe("a front-end with a lease", () => {
       "atLeast=1",
       "consistency=stale",
     ];
-    for (const query of uncached) assert.equal(cacheOf(await world.get(`/stocks?${query}`)), "bypass", query);
+    for (const query of uncached)
+      assert.equal(cacheHeader(await world.get(`/stocks?${query}`)), "bypass", query);
     assert.equal((await world.get("/stocks?q=Fish")).body.list.length, 1);
     assert.equal((await world.get(`/stocks?q=${"x".repeat(129)}`)).status, 400);
   });
@@ -116,16 +117,16 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks");
     const { body } = await warmed("/stocks/FishCo");
     const asked = catalogQuestions();
-    const placed = await world.post("/orders", { ...fish, quantity: 2 });
+    const placed = await world.post("/orders", { ...fishOrder, quantity: 2 });
     const read = await world.get("/stocks/FishCo");
     assert.deepEqual(
-      [read.body.data.quantity, positionOf(read)],
-      [body.data.quantity - 2, positionOf(placed)],
+      [read.body.data.quantity, positionHeader(read)],
+      [body.data.quantity - 2, positionHeader(placed)],
     );
-    assert.equal(cacheOf(await world.get("/stocks/FishCo")), "hit");
+    assert.equal(cacheHeader(await world.get("/stocks/FishCo")), "hit");
     assert.equal(catalogQuestions(), asked);
     const list = await world.get("/stocks");
-    assert.deepEqual([cacheOf(list), list.body.list[0]?.quantity], ["miss", body.data.quantity - 2]);
+    assert.deepEqual([cacheHeader(list), list.body.list[0]?.quantity], ["miss", body.data.quantity - 2]);
   });
 
   test("delays reads of an item until its pending change commits, while other items are still served from the cache", async () => {
@@ -133,26 +134,26 @@ describe("a front-end with a lease", () => {
     const { body } = await warmed("/stocks/FishCo");
     let placing: Promise<Answer> | undefined;
     await announced(() => {
-      placing = world.post("/orders", fish);
+      placing = world.post("/orders", fishOrder);
     });
     let shown = false;
     const reading = world.get("/stocks/FishCo").finally(() => {
       shown = true;
     });
-    assert.equal(cacheOf(await world.get("/stocks/BoarCo")), "hit");
+    assert.equal(cacheHeader(await world.get("/stocks/BoarCo")), "hit");
     assert.equal(shown, false);
     leader.leases.commits = true;
     assert.equal((await placing)?.status, 200);
     const read = await reading;
-    assert.deepEqual([cacheOf(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
+    assert.deepEqual([cacheHeader(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
   });
 
   test("fetches a changed item from a catalog if the leader does not push the new row", async () => {
-    leader.leases.pushes = false;
+    leader.leases.pushesRows = false;
     const { body } = await warmed("/stocks/FishCo");
-    assert.equal((await world.post("/orders", fish)).status, 200);
+    assert.equal((await world.post("/orders", fishOrder)).status, 200);
     const read = await world.get("/stocks/FishCo");
-    assert.deepEqual([cacheOf(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
+    assert.deepEqual([cacheHeader(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
   });
 
   test("does not cache the 404 for a missing item, and finds the item as soon as it is added", async () => {
@@ -160,7 +161,7 @@ describe("a front-end with a lease", () => {
     const path = `/stocks/${encodeURIComponent(name)}`;
     for (let i = 0; i < 2; i++) {
       const none = await world.get(path);
-      assert.deepEqual([none.status, cacheOf(none)], [404, "miss"]);
+      assert.deepEqual([none.status, cacheHeader(none)], [404, "miss"]);
     }
     assert.equal((await world.post("/stocks", { name, priceMinor: 1, quantity: 1 })).status, 200);
     const miss = await world.get(path);
@@ -195,9 +196,9 @@ describe("a front-end with a lease", () => {
     // leader if a replica is slow.
     let without = 0;
     for (let i = 0; i < 100 && without < 4; i++) {
-      const { barriers } = leader;
+      const { barrierCount: barriers } = leader;
       assert.equal((await world.get("/orders/99999")).status, 404);
-      if (leader.barriers === barriers) without++;
+      if (leader.barrierCount === barriers) without++;
     }
     assert.equal(without, 4);
     other.lags = true;
@@ -206,7 +207,7 @@ describe("a front-end with a lease", () => {
     for (let i = 0; i < 6; i++) {
       const none = await world.get("/orders/99999");
       assert.equal(none.status, 404);
-      position = positionOf(none);
+      position = positionHeader(none);
     }
     assert.ok(other.questions > asked);
     for (let i = 0; i < 2; i++)
@@ -221,7 +222,7 @@ describe("a front-end with a lease", () => {
     const paths = ["/stocks/Nothing", "/stocks?limit=3", "/stocks?q=Fish", "/orders/99999"];
     const reading = Promise.all(paths.map((path) => world.get(path)));
     await until("catalogs are asked", () => catalogQuestions() >= asked + 3);
-    leader.leases.forget();
+    leader.leases.discardUncommitted();
     leader.lead(4, 1, false);
     other.lead(4, 1, true);
     assert.deepEqual(
@@ -235,18 +236,18 @@ describe("a front-end with a lease", () => {
 
   test("sends a read with a future atLeast position to the leader, so that no catalog waits for that position", async () => {
     // Choose a position several ahead, because the front-end's own session acknowledgements also advance the position.
-    const next = Number(positionOf(await world.post("/orders", fish))) + 5;
+    const next = Number(positionHeader(await world.post("/orders", fishOrder))) + 5;
     const asked = leader.questions;
     let isRead = false;
     const reading = world.get(`/stocks/FishCo?atLeast=${next}`).finally(() => {
       isRead = true;
     });
     await until("the leader is asked", () => leader.questions > asked);
-    while (!isRead) await world.post("/orders", fish);
+    while (!isRead) await world.post("/orders", fishOrder);
     const read = await reading;
-    assert.deepEqual([read.status, cacheOf(read)], [200, "bypass"]);
+    assert.deepEqual([read.status, cacheHeader(read)], [200, "bypass"]);
     assert.ok(world.market.position >= next);
-    for (const { freshness } of world.catalogs.flatMap((catalog) => catalog.questions))
+    for (const { freshness } of world.catalogs.flatMap((catalog) => catalog.readRequests))
       assert.ok(freshness.kind !== "at-least" || freshness.position < next);
   });
 
@@ -259,24 +260,24 @@ describe("a front-end with a lease", () => {
     assert.equal(counts().entries, 0);
     assert.ok(world.events.some(({ kind }) => kind === "lease-lapsed"));
     const read = await world.get("/stocks/FishCo");
-    assert.deepEqual([cacheOf(read), timingOf(read)], ["bypass", "frontend, order, catalog"]);
+    assert.deepEqual([cacheHeader(read), serverTimingNames(read)], ["bypass", "frontend, order, catalog"]);
     leader.leases.remainingMs = leaseMs;
     await warmed("/stocks/FishCo");
   });
 
   test("gives up its lease when the leader recalls it, and requests a new one later", async () => {
-    const { ended } = leader.leases;
+    const { sessionsEnded: ended } = leader.leases;
     leader.leases.recall();
-    await until("the lease is given up", () => leader.leases.ended > ended);
-    assert.equal(cacheOf(await world.get("/stocks/FishCo")), "bypass");
+    await until("the lease is given up", () => leader.leases.sessionsEnded > ended);
+    assert.equal(cacheHeader(await world.get("/stocks/FishCo")), "bypass");
     await warmed("/stocks/FishCo");
   });
 
   test("starts a new lease session after a leader change or a reconnection", async () => {
     const begun = (replica: FakeReplica, change: () => void): Promise<void> => {
-      const before = replica.leases.begun;
+      const before = replica.leases.sessionsBegun;
       change();
-      return until("it grants a lease", () => replica.leases.begun > before);
+      return until("it grants a lease", () => replica.leases.sessionsBegun > before);
     };
     other.leases.remainingMs = leaseMs;
     await begun(other, () => {
@@ -312,14 +313,14 @@ test("a front-end requests a lease at start if it has a cache, otherwise at the 
       },
     });
     const { leases } = present(world.replicas[0], "the leader");
-    if (cache > 0) await until("a lease is held", () => leases.begun > 0);
+    if (cache > 0) await until("a lease is held", () => leases.sessionsBegun > 0);
     assert.equal(leases.requests > 0, cache > 0);
     const read = await world.get("/stocks/FishCo");
     assert.deepEqual([read.status, leases.requests > 0], [200, true]);
-    if (cache === 0) assert.equal(cacheOf(read), "bypass");
-    const { ended } = leases;
+    if (cache === 0) assert.equal(cacheHeader(read), "bypass");
+    const { sessionsEnded: ended } = leases;
     const stopping = world.frontend.stop();
-    await until("the lease is given up", () => leases.ended > ended);
+    await until("the lease is given up", () => leases.sessionsEnded > ended);
     await stopping;
   }
 });
@@ -335,6 +336,6 @@ test("a front-end serves a connection that another process accepted and handed o
   assert.ok(typeof address === "object" && address !== null);
   const requests =
     "GET /stocks/FishCo HTTP/1.1\r\nHost: a\r\n\r\nGET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
-  const answer = await raw(address.port, requests);
+  const answer = await sendRaw(address.port, requests);
   assert.match(answer, /^HTTP\/1\.1 200 OK[\s\S]*"FishCo"[\s\S]*HTTP\/1\.1 200 OK[\s\S]*live/);
 });

@@ -11,10 +11,10 @@ import { itemId } from "../../../lib/units.ts";
 import type { InvalidationScope } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { step, weighted } from "../testing/steps.test-support.ts";
-import { ids, LeaseWorld, type Read } from "./leased-reads.test-support.ts";
+import { itemIds, LeaseWorld, type Read } from "./leased-reads.test-support.ts";
 
-const item = (id: number): CacheableRead => ({ kind: "id", id });
-const scopeOf = (...touched: readonly number[]): InvalidationScope => ({
+const readById = (id: number): CacheableRead => ({ kind: "id", id });
+const itemsScope = (...touched: readonly number[]): InvalidationScope => ({
   kind: "items",
   items: touched.map(itemId),
 });
@@ -25,59 +25,59 @@ function worldWithWarmCache(): LeaseWorld {
   world.tick();
   world.deliver(false);
   world.deliver(true);
-  assert.equal(world.read(item(1))?.answered, "no");
-  world.answer(0, 0, false);
-  assert.equal(world.read(item(1))?.answered, "shown");
+  assert.equal(world.read(readById(1))?.answered, "no");
+  world.answerFill(0, 0, false);
+  assert.equal(world.read(readById(1))?.answered, "shown");
   return world;
 }
 
-const answers = (...reads: readonly (Read | undefined)[]) => reads.map((read) => read?.answered);
+const readOutcomes = (...reads: readonly (Read | undefined)[]) => reads.map((read) => read?.answered);
 
 describe("a read under a lease", () => {
   test("of an item that is being changed waits until the leader pushes the new row, without asking a catalog", () => {
     const world = worldWithWarmCache();
-    world.append(scopeOf(1), [1]);
+    world.append(itemsScope(1), [1]);
     world.deliver(true);
-    const waiting = [world.read(item(1)), world.read({ kind: "name", name: "ITEM1" })];
-    assert.deepEqual([world.pending, ...answers(...waiting)], [0, "no", "no"]);
+    const waiting = [world.read(readById(1)), world.read({ kind: "name", name: "ITEM1" })];
+    assert.deepEqual([world.pendingFillCount, ...readOutcomes(...waiting)], [0, "no", "no"]);
     world.deliver(false);
     world.commit();
     world.deliver(true);
-    assert.deepEqual(answers(...waiting, world.read(item(1))), ["shown", "shown", "shown"]);
+    assert.deepEqual(readOutcomes(...waiting, world.read(readById(1))), ["shown", "shown", "shown"]);
   });
 
   test("of an invalidated item that the entry did not change is fetched from a catalog, once for all readers", () => {
     const world = worldWithWarmCache();
-    world.append(scopeOf(1), []);
+    world.append(itemsScope(1), []);
     world.deliver(true);
-    const waiting = [world.read(item(1)), world.read(item(1))];
+    const waiting = [world.read(readById(1)), world.read(readById(1))];
     world.deliver(false);
     world.commit();
     world.deliver(true);
-    assert.equal(world.pending, 1);
-    world.answer(0, 0, false);
-    assert.deepEqual(answers(...waiting), ["shown", "shown"]);
+    assert.equal(world.pendingFillCount, 1);
+    world.answerFill(0, 0, false);
+    assert.deepEqual(readOutcomes(...waiting), ["shown", "shown"]);
   });
 
   test("asks a catalog if the leader does not push the changed row within the push timeout", () => {
     const world = worldWithWarmCache();
-    world.append(scopeOf(1), [1]);
+    world.append(itemsScope(1), [1]);
     world.deliver(true);
-    world.read(item(1));
-    world.pass(cacheLimits.pushTimeoutMs - 1);
+    world.read(readById(1));
+    world.advanceTime(cacheLimits.pushTimeoutMs - 1);
     world.tick();
-    assert.equal(world.pending, 0);
-    world.pass(1);
+    assert.equal(world.pendingFillCount, 0);
+    world.advanceTime(1);
     world.tick();
-    assert.equal(world.pending, 1);
+    assert.equal(world.pendingFillCount, 1);
   });
 
   test("that is still waiting when the lease expires is repeated without a lease", () => {
     const world = worldWithWarmCache();
-    world.append(scopeOf(1), [1]);
+    world.append(itemsScope(1), [1]);
     world.deliver(true);
-    const read = world.read(item(1));
-    world.pass(leaseTimes.leaseMs);
+    const read = world.read(readById(1));
+    world.advanceTime(leaseTimes.leaseMs);
     world.tick();
     assert.equal(read?.answered, "unleased");
     assert.equal(world.reads.cache.entries, 0);
@@ -92,10 +92,10 @@ describe("a read under a lease", () => {
         (answer) => called.push(answer),
         () => called.push("unleased"),
       );
-      if (isLost) world.lead(true, 1);
-      world.answer(0, 0, false);
+      if (isLost) world.reconnect(true, 1);
+      world.answerFill(0, 0, false);
       answered("answered");
-      world.lead(true, 0);
+      world.reconnect(true, 0);
       assert.deepEqual(
         [unknown?.answered, ...called],
         isLost ? ["unleased", "unleased"] : ["shown", "answered"],
@@ -105,33 +105,33 @@ describe("a read under a lease", () => {
 
   test("fails if the catalog request for its item fails", () => {
     const world = worldWithWarmCache();
-    const read = world.read(item(2));
-    world.answer(0, 0, true);
+    const read = world.read(readById(2));
+    world.answerFill(0, 0, true);
     assert.equal(read?.answered, "failed");
   });
 
   test("that began before an invalidation is answered with the older value, which is not cached", () => {
     const world = worldWithWarmCache();
-    world.append(scopeOf(2), [2]);
+    world.append(itemsScope(2), [2]);
     world.deliver(true);
     world.deliver(false);
     world.commit();
     world.deliver(true);
-    world.read(item(2));
-    world.answer(0, 0, false);
-    world.append(scopeOf(3), [3]);
-    const early = world.read(item(3));
+    world.read(readById(2));
+    world.answerFill(0, 0, false);
+    world.append(itemsScope(3), [3]);
+    const early = world.read(readById(3));
     world.deliver(true);
-    world.answer(0, 0, false);
+    world.answerFill(0, 0, false);
     assert.equal(early?.answered, "shown");
-    assert.equal(world.read(item(3))?.answered, "no", "what it was shown is not kept");
+    assert.equal(world.read(readById(3))?.answered, "no", "what it was shown is not kept");
   });
 });
 
-const someIds = fc.subarray(ids);
-const cacheable = fc.oneof(
-  fc.constantFrom(...ids).map(item),
-  fc.constantFrom(...ids).map((id): CacheableRead => ({ kind: "name", name: `Item${id}` })),
+const someIds = fc.subarray(itemIds);
+const randomRead = fc.oneof(
+  fc.constantFrom(...itemIds).map(readById),
+  fc.constantFrom(...itemIds).map((id): CacheableRead => ({ kind: "name", name: `Item${id}` })),
   fc.constant<CacheableRead>({ kind: "page", topic: undefined }),
   fc.constant<CacheableRead>({ kind: "name", name: "nothing" }),
 );
@@ -148,7 +148,7 @@ const randomEvent = fc.oneof(
     }),
   ),
   weighted(5, step("commit")),
-  weighted(8, step("read", { cacheable })),
+  weighted(8, step("read", { cacheable: randomRead })),
   weighted(6, step("answer", { pick: fc.nat(5), behind: fc.nat(2), fails: fc.nat(19).map((n) => n === 0) })),
   weighted(1, step("lead", { anew: fc.boolean(), lost: fc.nat(2) })),
   weighted(1, step("recall")),
@@ -171,7 +171,7 @@ test("for any event sequence, a read sees every write acknowledged before it beg
               world.deliver(one.toHolder);
               break;
             case "pass":
-              world.pass(one.ms);
+              world.advanceTime(one.ms);
               break;
             case "tick":
               world.tick();
@@ -190,10 +190,10 @@ test("for any event sequence, a read sees every write acknowledged before it beg
               world.read(one.cacheable);
               break;
             case "answer":
-              world.answer(one.pick, one.behind, one.fails);
+              world.answerFill(one.pick, one.behind, one.fails);
               break;
             case "lead":
-              world.lead(one.anew, one.lost);
+              world.reconnect(one.anew, one.lost);
               break;
             case "recall":
               world.recall();
@@ -201,9 +201,9 @@ test("for any event sequence, a read sees every write acknowledged before it beg
           }
           assert.ok(world.reads.cache.entries <= bound);
         }
-        world.lead(true, 0);
-        assert.deepEqual(world.waiting, [], "with the lease over, nobody waits for what it promised");
-        shown += world.shown.length;
+        world.reconnect(true, 0);
+        assert.deepEqual(world.waitingReads, [], "with the lease over, nobody waits for what it promised");
+        shown += world.answeredReads.length;
       },
     ),
     { numRuns: 500 },

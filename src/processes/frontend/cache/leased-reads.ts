@@ -40,11 +40,11 @@ import { claimLimits } from "../../../protocol/lease.ts";
 import { Claims, type ClaimWaiter } from "./claims.ts";
 import { Lease, type LeaseChange, type LeaseLeader } from "./lease.ts";
 import {
+  type CachedUrlsFunction,
   type CacheKey,
   type CacheSlot,
   pageKey,
   ReplyCache,
-  type UrlsOf,
   usesOtherItems,
 } from "./reply-cache.ts";
 import { type SharedRequest, WaitingReads } from "./waiting-reads.ts";
@@ -86,7 +86,7 @@ export interface LeasedReadsOptions {
    * replies as fit into `cacheLimits.defaultBytes`.
    */
   readonly entries: number | undefined;
-  readonly urlsOf: UrlsOf;
+  readonly urlsOf: CachedUrlsFunction;
 }
 
 /** A read that could not be answered at once. */
@@ -112,18 +112,18 @@ function unknownItemKey(cacheable: CacheableRead): CacheKey {
 export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly #host: LeasedReadsHost<Reader>;
   /**
-   * The last time at which a read needed the lease. `#isUnused` is set if that was more than `cacheLimits.unusedMs`
+   * The last time at which a read needed the lease. `#isLeaseUnused` is set if that was more than `cacheLimits.unusedMs`
    * before the last tick.
    */
   #lastUsedMs = Number.POSITIVE_INFINITY;
-  #isUnused = false;
+  #isLeaseUnused = false;
   readonly #lease = new Lease();
   /**
    * The cached replies. A cached reply may be served only while the lease is valid (`holds`) and none of its items has
    * a pending write (`isClaimed`).
    */
   readonly cache: ReplyCache<Reply>;
-  readonly #waiting = new WaitingReads<PendingRead<Reader>>();
+  readonly #waitingReads = new WaitingReads<PendingRead<Reader>>();
   readonly #claims = new Claims();
   /** The lease-lost callbacks of the reads in flight that rely on the lease but bypass the cache. */
   readonly #bypassingReads = new Set<() => void>();
@@ -136,7 +136,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   get waiting(): number {
-    return this.#waiting.size + this.#claims.waiting;
+    return this.#waitingReads.size + this.#claims.waiting;
   }
 
   /** Whether the lease is valid at `nowMs`. If so, any read that began before `nowMs` may rely on the lease. */
@@ -149,12 +149,12 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     this.#lastUsedMs = nowMs;
     // Request a lease now, ahead of the barrier (leadership check) that this read will send, so that the grant arrives
     // in time for this read.
-    if (this.#isUnused) this.tick(nowMs);
+    if (this.#isLeaseUnused) this.tick(nowMs);
     return this.holds(nowMs);
   }
 
   get isInUse(): boolean {
-    return !this.#isUnused;
+    return !this.#isLeaseUnused;
   }
 
   /** Whether this cached reply contains an item that this front-end has claimed for a pending write (claims.ts). */
@@ -203,10 +203,10 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       this.cache.touch(slot);
       return this.#host.show(read.reader, slot.content, "order");
     };
-    this.#afterClaim(nowMs, read.claim, { resume, leaseLost: () => this.#host.leaseLost(read.reader) });
+    this.#resumeAfterClaim(nowMs, read.claim, { resume, leaseLost: () => this.#host.leaseLost(read.reader) });
   }
 
-  #afterClaim(nowMs: number, claim: number, waiter: ClaimWaiter): void {
+  #resumeAfterClaim(nowMs: number, claim: number, waiter: ClaimWaiter): void {
     if (!this.#claims.isOpen(claim)) waiter.resume(nowMs);
     else if (this.#claims.waiting >= cacheLimits.waitingReads) waiter.leaseLost();
     else this.#claims.wait(claim, waiter);
@@ -214,7 +214,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
 
   #awaitValue(nowMs: number, read: PendingRead<Reader>, key: CacheKey | undefined): void {
     const { cacheable, deadlineMs } = read;
-    if (this.#waiting.isFull) {
+    if (this.#waitingReads.isFull) {
       this.#host.fail(read.reader);
       return;
     }
@@ -222,13 +222,18 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     const waiter = { reader: read, minPosition: this.cache.minPositionOf(key), acknowledged, deadlineMs };
     const expectsPush = key !== undefined && this.cache.expectsPush(key);
     const pushDeadlineMs = expectsPush ? nowMs + cacheLimits.pushTimeoutMs : undefined;
-    const request = this.#waiting.add(key ?? unknownItemKey(cacheable), cacheable, waiter, pushDeadlineMs);
+    const request = this.#waitingReads.add(
+      key ?? unknownItemKey(cacheable),
+      cacheable,
+      waiter,
+      pushDeadlineMs,
+    );
     if (request !== undefined) this.#requestFill(request);
   }
 
   whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void {
     const resume = (): void => current(this.cache.acknowledged);
-    if (this.use(nowMs)) this.#afterClaim(nowMs, this.#claims.newest, { resume, leaseLost });
+    if (this.use(nowMs)) this.#resumeAfterClaim(nowMs, this.#claims.newest, { resume, leaseLost });
     else leaseLost();
   }
 
@@ -263,7 +268,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     // this answer.
     if (session !== this.cache.session) return;
     if (content !== undefined) this.#answerWaitingReads(nowMs, fill.key, content, source);
-    const { failed, request } = this.#waiting.settle(fill, nowMs, content !== undefined);
+    const { failed, request } = this.#waitingReads.settle(fill, nowMs, content !== undefined);
     for (const { reader } of failed) this.#host.fail(reader);
     if (request !== undefined) this.#requestFill(request);
   }
@@ -274,7 +279,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     content: ItemReadResult,
     source: ValueSource,
   ): void {
-    for (const read of this.#waiting.release(key, content.position, content.rows.some(usesOtherItems))) {
+    for (const read of this.#waitingReads.release(key, content.position, content.rows.some(usesOtherItems))) {
       if (read.claim === 0 || this.#isUnaffectedByClaims(content))
         this.#host.show(read.reader, content, source);
       else this.#readAfterClaims(nowMs, read);
@@ -292,15 +297,15 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   leaderChanged(leader: LeaseLeader | undefined): void {
-    this.#applyChanges(this.#lease.leaderChanged(leader));
+    this.#applyLeaseChanges(this.#lease.leaderChanged(leader));
   }
 
   granted(nowMs: number, link: number, grant: LeaseGrant): void {
-    this.#applyChanges(this.#lease.granted(nowMs, link, grant));
+    this.#applyLeaseChanges(this.#lease.granted(nowMs, link, grant));
   }
 
   recalled(nowMs: number, link: number, session: number): void {
-    this.#applyChanges(this.#lease.recalled(nowMs, link, session));
+    this.#applyLeaseChanges(this.#lease.recalled(nowMs, link, session));
     this.#host.sendEnd(link, session);
   }
 
@@ -309,8 +314,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
    * ignored, because no leader waits for its acknowledgement.
    */
   invalidated(nowMs: number, link: number, { index, position, scope }: Invalidation): void {
-    this.#applyChanges(this.#lease.expire(nowMs));
-    const session = this.#lease.sessionOf(link);
+    this.#applyLeaseChanges(this.#lease.expire(nowMs));
+    const session = this.#lease.sessionOnLink(link);
     if (session === undefined) return;
     this.cache.invalidate(position, scope);
     this.#host.sendAcknowledgement(link, { session, index });
@@ -321,7 +326,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
    * the claim was sent, which requires a valid lease on this link. The caller sends the writes next.
    */
   claim(nowMs: number, link: number, items: readonly ItemReference[]): boolean {
-    const session = this.#lease.sessionOf(link);
+    const session = this.#lease.sessionOnLink(link);
     if (session === undefined || !this.holds(nowMs)) return false;
     const keys = claimKeys(items);
     if (keys.length === 0 || keys.length > claimLimits.itemsPerClaim) return false;
@@ -337,28 +342,28 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
    * sent.
    */
   covered(nowMs: number, link: number, entry: Invalidation): void {
-    this.#applyChanges(this.#lease.expire(nowMs));
-    if (this.#lease.sessionOf(link) !== undefined) this.cache.invalidate(entry.position, entry.scope);
+    this.#applyLeaseChanges(this.#lease.expire(nowMs));
+    if (this.#lease.sessionOnLink(link) !== undefined) this.cache.invalidate(entry.position, entry.scope);
   }
 
   claimsEnded(nowMs: number, link: number, { session, through }: ClaimsEnd): void {
-    this.#applyChanges(this.#lease.expire(nowMs));
-    if (this.#lease.sessionOf(link) !== session) return;
+    this.#applyLeaseChanges(this.#lease.expire(nowMs));
+    if (this.#lease.sessionOnLink(link) !== session) return;
     for (const waiter of this.#claims.end(through)) waiter.resume(nowMs);
   }
 
   /** Handles the rows that the leader pushes after it has applied an entry. */
   changed(nowMs: number, link: number, at: Position, pushed: readonly ItemRow[]): void {
-    this.#applyChanges(this.#lease.expire(nowMs));
-    if (this.#lease.sessionOf(link) === undefined) return;
+    this.#applyLeaseChanges(this.#lease.expire(nowMs));
+    if (this.#lease.sessionOnLink(link) === undefined) return;
     // Skip items that draw on the stock of other items, such as bundles. Their availability depends on those other
     // items, which a pushed row does not include.
     const rows = pushed.filter((row) => !usesOtherItems(row));
-    this.cache.changed(at, rows);
-    if (this.#waiting.size === 0) return;
+    this.cache.applyPushedRows(at, rows);
+    if (this.#waitingReads.size === 0) return;
     for (const row of rows)
       this.#answerWaitingReads(nowMs, row.id, { position: at, rows: [row], more: false }, "order");
-    for (const request of this.#waiting.pushedThrough(at)) this.#requestFill(request);
+    for (const request of this.#waitingReads.requestsForMissedPushes(at)) this.#requestFill(request);
   }
 
   /**
@@ -366,10 +371,10 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
    * milliseconds.
    */
   tick(nowMs: number): void {
-    this.#applyChanges(this.#lease.expire(nowMs));
-    for (const request of this.#waiting.overdue(nowMs)) this.#requestFill(request);
-    this.#isUnused = nowMs - this.#lastUsedMs > cacheLimits.unusedMs;
-    if (this.#isUnused) this.#applyChanges(this.#lease.release());
+    this.#applyLeaseChanges(this.#lease.expire(nowMs));
+    for (const request of this.#waitingReads.requestsForOverduePushes(nowMs)) this.#requestFill(request);
+    this.#isLeaseUnused = nowMs - this.#lastUsedMs > cacheLimits.unusedMs;
+    if (this.#isLeaseUnused) this.#applyLeaseChanges(this.#lease.release());
     const due = this.isInUse ? this.#lease.request(nowMs) : undefined;
     if (due !== undefined) this.#host.sendRequest(due.link, due.request);
   }
@@ -382,17 +387,17 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
 
   /** Gives up the lease, and never requests another. */
   stop(): void {
-    this.#applyChanges(this.#lease.stop());
+    this.#applyLeaseChanges(this.#lease.stop());
   }
 
-  #applyChanges(changes: readonly LeaseChange[]): void {
+  #applyLeaseChanges(changes: readonly LeaseChange[]): void {
     for (const change of changes) {
       if (change.kind === "began") {
-        this.cache.begin(change.start);
+        this.cache.beginSession(change.start);
         continue;
       }
       this.cache.clear();
-      const reads = this.#waiting.clear();
+      const reads = this.#waitingReads.clear();
       const afterClaims = this.#claims.clear();
       if (change.notifyLeader) this.#host.sendEnd(change.link, change.session);
       this.#host.sessionEnded(change.session);

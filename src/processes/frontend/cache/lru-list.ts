@@ -3,13 +3,13 @@
  * marking a node as used costs only a few writes.
  */
 
-/** The fields that every node of an `LruList` must have. Only the list writes them. Initialise them from `unlinked`. */
+/** The fields that every node of an `LruList` must have. Only the list writes them. Initialise them from `unlinkedLruNode`. */
 export interface LruNode<T> {
   newer: T | undefined;
   older: T | undefined;
 }
 
-export const unlinked = { newer: undefined, older: undefined } as const;
+export const unlinkedLruNode = { newer: undefined, older: undefined } as const;
 
 export class LruList<T extends LruNode<T>> {
   #newest: T | undefined;

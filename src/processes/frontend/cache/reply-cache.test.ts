@@ -7,7 +7,7 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { step, weighted } from "../testing/steps.test-support.ts";
 import { type CacheKey, ReplyCache } from "./reply-cache.ts";
 
-function rowOf(id: number, changed: number, topic?: string): ItemRow {
+function itemRow(id: number, changed: number, topic?: string): ItemRow {
   const row = {
     id: itemId(id),
     name: `Item${id}`,
@@ -20,19 +20,19 @@ function rowOf(id: number, changed: number, topic?: string): ItemRow {
   return topic === undefined ? row : { ...row, topic };
 }
 
-function content(at: number, ...rows: readonly ItemRow[]): ItemReadResult {
+function readResult(at: number, ...rows: readonly ItemRow[]): ItemReadResult {
   return { position: position(at), rows, more: false };
 }
 
 function createCache(entries = 10, start = 10, bytes = Number.POSITIVE_INFINITY): ReplyCache<string> {
   const cache = new ReplyCache<string>({ entries, bytes }, (key) => [`/${key}`, `/api/${key}`]);
-  cache.begin(position(start));
+  cache.beginSession(position(start));
   return cache;
 }
 
-const items = (...ids: readonly number[]) => ({ kind: "items", items: ids.map(itemId) }) as const;
-const lists = (...ids: readonly number[]) => ({ kind: "lists", items: ids.map(itemId) }) as const;
-const all = { kind: "all" } as const;
+const itemsScope = (...ids: readonly number[]) => ({ kind: "items", items: ids.map(itemId) }) as const;
+const listsScope = (...ids: readonly number[]) => ({ kind: "lists", items: ids.map(itemId) }) as const;
+const allScope = { kind: "all" } as const;
 
 /** Offers a value to the cache, and returns whether it was cached. */
 function fill(cache: ReplyCache<string>, key: CacheKey, what: ItemReadResult): boolean {
@@ -44,28 +44,28 @@ describe("the cache", () => {
     const cache = createCache();
     assert.equal(cache.keyOf({ kind: "name", name: "ITEM1" }), undefined);
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), undefined);
-    fill(cache, 1, content(10, rowOf(1, 3)));
-    cache.invalidate(position(11), items(1));
-    cache.begin(position(11));
+    fill(cache, 1, readResult(10, itemRow(1, 3)));
+    cache.invalidate(position(11), itemsScope(1));
+    cache.beginSession(position(11));
     assert.equal(cache.keyOf({ kind: "name", name: "iTEM1" }), 1);
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), 1);
   });
 
   test("requires reads of a newly added item to come from a position at or after its creation", () => {
     const cache = createCache();
-    cache.invalidate(position(12), lists());
-    fill(cache, 5, content(14, rowOf(5, 12)));
+    cache.invalidate(position(12), listsScope());
+    fill(cache, 5, readResult(14, itemRow(5, 12)));
     assert.equal(cache.minPositionOf(5), 12);
-    cache.invalidate(position(15), items(5));
+    cache.invalidate(position(15), itemsScope(5));
     assert.equal(cache.minPositionOf(5), 15);
   });
 
   test("finds a cached reply by each of its URLs, until the reply is evicted or the cache is cleared", () => {
     const cache = createCache(1);
-    fill(cache, 1, content(10, rowOf(1, 3)));
+    fill(cache, 1, readResult(10, itemRow(1, 3)));
     assert.equal(cache.byUrl("/1"), cache.find(1));
     assert.equal(cache.byUrl("/api/1"), cache.find(1));
-    fill(cache, 2, content(10, rowOf(2, 3)));
+    fill(cache, 2, readResult(10, itemRow(2, 3)));
     assert.equal(cache.byUrl("/1"), undefined);
     assert.ok(cache.byUrl("/2"));
     cache.clear();
@@ -74,13 +74,13 @@ describe("the cache", () => {
 
   test("drops an invalidated item and every page that contains it, and keeps the other items and pages", () => {
     const cache = createCache();
-    for (const id of [1, 2]) fill(cache, id, content(10, rowOf(id, 3)));
-    fill(cache, "", content(10, rowOf(1, 3), rowOf(2, 3)));
-    fill(cache, "ds", content(10, rowOf(2, 3)));
+    for (const id of [1, 2]) fill(cache, id, readResult(10, itemRow(id, 3)));
+    fill(cache, "", readResult(10, itemRow(1, 3), itemRow(2, 3)));
+    fill(cache, "ds", readResult(10, itemRow(2, 3)));
     const slot = cache.find(1);
     assert.ok(slot);
     slot.reply = "ready";
-    cache.invalidate(position(12), items(1));
+    cache.invalidate(position(12), itemsScope(1));
     assert.deepEqual(
       [1, 2, "", "ds"].map((key) => cache.find(key) !== undefined),
       [false, true, false, true],
@@ -92,95 +92,95 @@ describe("the cache", () => {
 
   test("rejects an item that was read before the lease session began, or before the item's last invalidation", () => {
     const cache = createCache();
-    assert.equal(fill(cache, 1, content(9, rowOf(1, 3))), false);
-    assert.equal(fill(cache, 1, content(10, rowOf(1, 3))), true);
+    assert.equal(fill(cache, 1, readResult(9, itemRow(1, 3))), false);
+    assert.equal(fill(cache, 1, readResult(10, itemRow(1, 3))), true);
     assert.equal(cache.find(1)?.content?.rows[0]?.quantity, 3);
-    cache.invalidate(position(12), items(1));
+    cache.invalidate(position(12), itemsScope(1));
     assert.equal(cache.minPositionOf(1), 12);
-    assert.equal(fill(cache, 1, content(11, rowOf(1, 3))), false);
-    assert.equal(fill(cache, 1, content(12, rowOf(1, 12))), true);
+    assert.equal(fill(cache, 1, readResult(11, itemRow(1, 3))), false);
+    assert.equal(fill(cache, 1, readResult(12, itemRow(1, 12))), true);
   });
 
   test("rejects a page that was read before the last invalidation of one of its items, or of all lists", () => {
     const cache = createCache();
-    cache.invalidate(position(12), items(2));
-    assert.equal(fill(cache, "", content(11, rowOf(1, 3), rowOf(2, 3))), false);
-    assert.equal(fill(cache, "", content(11, rowOf(1, 3))), true);
-    cache.invalidate(position(14), lists());
+    cache.invalidate(position(12), itemsScope(2));
+    assert.equal(fill(cache, "", readResult(11, itemRow(1, 3), itemRow(2, 3))), false);
+    assert.equal(fill(cache, "", readResult(11, itemRow(1, 3))), true);
+    cache.invalidate(position(14), listsScope());
     assert.equal(cache.find(""), undefined);
-    assert.equal(fill(cache, "", content(13, rowOf(1, 3))), false);
-    assert.equal(fill(cache, "", content(14, rowOf(1, 3))), true);
+    assert.equal(fill(cache, "", readResult(13, itemRow(1, 3))), false);
+    assert.equal(fill(cache, "", readResult(14, itemRow(1, 3))), true);
     assert.equal(cache.minPositionOf(""), 14);
     assert.equal(cache.minPositionOf(1), 10);
   });
 
   test("drops everything after an invalidation of all items, and then rejects values read before it", () => {
     const cache = createCache();
-    fill(cache, 1, content(10, rowOf(1, 3)));
-    fill(cache, "", content(10, rowOf(1, 3)));
-    cache.invalidate(position(15), all);
+    fill(cache, 1, readResult(10, itemRow(1, 3)));
+    fill(cache, "", readResult(10, itemRow(1, 3)));
+    cache.invalidate(position(15), allScope);
     assert.equal(cache.entries, 0);
-    assert.equal(fill(cache, 1, content(14, rowOf(1, 3))), false);
-    assert.equal(fill(cache, "", content(14, rowOf(1, 3))), false);
-    assert.equal(fill(cache, 1, content(15, rowOf(1, 3))), true);
+    assert.equal(fill(cache, 1, readResult(14, itemRow(1, 3))), false);
+    assert.equal(fill(cache, "", readResult(14, itemRow(1, 3))), false);
+    assert.equal(fill(cache, 1, readResult(15, itemRow(1, 3))), true);
   });
 
   test("never stores a missing item, an empty page, or a value that was requested in an earlier lease session", () => {
     const cache = createCache();
     const { session } = cache;
-    for (const key of [1, "ds"]) assert.equal(fill(cache, key, content(20)), false);
+    for (const key of [1, "ds"]) assert.equal(fill(cache, key, readResult(20)), false);
     cache.clear();
-    cache.begin(position(10));
-    assert.equal(cache.fill(session, 1, content(20, rowOf(1, 3))), false);
+    cache.beginSession(position(10));
+    assert.equal(cache.fill(session, 1, readResult(20, itemRow(1, 3))), false);
   });
 
   test("stores a row that the leader pushes only if the item was cached before and has no later invalidation", () => {
     const cache = createCache();
-    fill(cache, 1, content(10, rowOf(1, 3)));
-    cache.invalidate(position(12), items(1, 2));
-    cache.invalidate(position(13), items(1));
+    fill(cache, 1, readResult(10, itemRow(1, 3)));
+    cache.invalidate(position(12), itemsScope(1, 2));
+    cache.invalidate(position(13), itemsScope(1));
     assert.equal(cache.expectsPush(1), true);
-    cache.changed(position(12), [rowOf(1, 12), rowOf(2, 12)]);
+    cache.applyPushedRows(position(12), [itemRow(1, 12), itemRow(2, 12)]);
     assert.equal(cache.find(1), undefined);
     assert.equal(cache.find(2), undefined, "nobody asked for it");
     assert.equal(cache.expectsPush(1), true);
-    cache.changed(position(13), [rowOf(1, 13)]);
+    cache.applyPushedRows(position(13), [itemRow(1, 13)]);
     assert.equal(cache.find(1)?.content?.rows[0]?.quantity, 13);
     assert.equal(cache.expectsPush(1), false);
   });
 
   test("keeps the newer value if an older answer for the same item arrives later", () => {
     const cache = createCache();
-    fill(cache, 1, content(20, rowOf(1, 3)));
-    assert.equal(fill(cache, 1, content(12, rowOf(1, 3))), true);
+    fill(cache, 1, readResult(20, itemRow(1, 3)));
+    assert.equal(fill(cache, 1, readResult(12, itemRow(1, 3))), true);
     assert.equal(cache.find(1)?.content?.position, 20);
   });
 
   test("evicts the least recently used slot when full, and counts an eviction only if the slot held a reply", () => {
     const cache = createCache(2);
-    fill(cache, 1, content(10, rowOf(1, 3)));
-    fill(cache, 2, content(10, rowOf(2, 3)));
+    fill(cache, 1, readResult(10, itemRow(1, 3)));
+    fill(cache, 2, readResult(10, itemRow(2, 3)));
     const one = cache.find(1);
     assert.ok(one);
     cache.touch(one);
-    fill(cache, 3, content(10, rowOf(3, 3)));
+    fill(cache, 3, readResult(10, itemRow(3, 3)));
     assert.ok(cache.find(1));
     assert.equal(cache.find(2), undefined);
     assert.equal(cache.evictions, 1);
-    cache.invalidate(position(11), items(1));
-    fill(cache, 2, content(11, rowOf(2, 3)));
-    fill(cache, 4, content(11, rowOf(4, 3)));
+    cache.invalidate(position(11), itemsScope(1));
+    fill(cache, 2, readResult(11, itemRow(2, 3)));
+    fill(cache, 4, readResult(11, itemRow(4, 3)));
     assert.equal(cache.entries, 2);
     assert.equal(cache.evictions, 2);
   });
 
   test("evicts enough slots to stay within its byte limit, even when a pushed row has grown", () => {
     const cache = createCache(100, 10, 10_000);
-    for (let id = 1; id <= 20; id++) fill(cache, id, content(10, rowOf(id, 3)));
+    for (let id = 1; id <= 20; id++) fill(cache, id, readResult(10, itemRow(id, 3)));
     const before = cache.entries;
     assert.ok(before > 3 && before < 20 && cache.bytes <= 10_000);
-    cache.invalidate(position(11), items(20));
-    cache.changed(position(11), [rowOf(20, 11, "t".repeat(1_000))]);
+    cache.invalidate(position(11), itemsScope(20));
+    cache.applyPushedRows(position(11), [itemRow(20, 11, "t".repeat(1_000))]);
     assert.ok(cache.find(20) && cache.entries < before - 1 && cache.bytes <= 10_000);
     for (let id = 1; id <= 20; id++) cache.forget({ kind: "id", id });
     assert.equal(cache.bytes, 0);
@@ -189,22 +189,22 @@ describe("the cache", () => {
   test("evicts an item under all its URLs on request, and caches it again at the next read", () => {
     const cache = createCache();
     assert.equal(cache.forget({ kind: "id", id: 1 }), false);
-    fill(cache, 1, content(10, rowOf(1, 3)));
+    fill(cache, 1, readResult(10, itemRow(1, 3)));
     const url = cache.find(1)?.urls[0] ?? "";
     assert.equal(cache.forget({ kind: "id", id: 1 }), true);
     assert.equal(cache.forget({ kind: "id", id: 1 }), false);
     assert.deepEqual([cache.find(1), cache.byUrl(url), cache.entries], [undefined, undefined, 0]);
-    fill(cache, 1, content(10, rowOf(1, 3)));
+    fill(cache, 1, readResult(10, itemRow(1, 3)));
     assert.ok(cache.find(1));
   });
 });
 
-const ids = [1, 2, 3, 4, 5];
-const topicOf = (id: number): string => (id % 2 === 0 ? "even" : "odd");
+const itemIds = [1, 2, 3, 4, 5];
+const topicOfItem = (id: number): string => (id % 2 === 0 ? "even" : "odd");
 
 test("for any event sequence, the cache holds no invalidated value and stays within its limit", () => {
-  const some = fc.subarray(ids, { minLength: 1 });
-  const key = fc.constantFrom<CacheKey>(...ids, "", "even", "odd");
+  const some = fc.subarray(itemIds, { minLength: 1 });
+  const key = fc.constantFrom<CacheKey>(...itemIds, "", "even", "odd");
   const happening = fc.oneof(
     weighted(4, step("entry", { touched: some, changed: some })),
     weighted(1, step("lists", { touched: some })),
@@ -217,16 +217,16 @@ test("for any event sequence, the cache holds no invalidated value and stays wit
     fc.property(fc.array(happening, { maxLength: 80 }), fc.integer({ min: 1, max: 6 }), (course, bound) => {
       const cache = createCache(bound, 0);
       /** For each item, the positions at which it changed. `log` records which items each entry changed. */
-      const history = new Map(ids.map((id) => [id, [0]]));
+      const history = new Map(itemIds.map((id) => [id, [0]]));
       const log: { readonly at: number; readonly changed: readonly number[] }[] = [];
       let at = 0;
       let pushed = 0;
       let sessions = [cache.session];
       const rowAt = (id: number, when: number): ItemRow =>
-        rowOf(id, history.get(id)?.findLast((changed) => changed <= when) ?? 0, topicOf(id));
+        itemRow(id, history.get(id)?.findLast((changed) => changed <= when) ?? 0, topicOfItem(id));
       const stateAt = (key: CacheKey, when: number): ItemReadResult => {
-        const on = ids.filter((id) => id === key || key === "" || topicOf(id) === key);
-        return content(when, ...on.map((id) => rowAt(id, when)));
+        const on = itemIds.filter((id) => id === key || key === "" || topicOfItem(id) === key);
+        return readResult(when, ...on.map((id) => rowAt(id, when)));
       };
       const append = (changed: readonly number[]): Position => {
         at += 2;
@@ -238,20 +238,20 @@ test("for any event sequence, the cache holds no invalidated value and stays wit
         switch (one.kind) {
           case "entry": {
             const changed = one.changed.filter((id) => one.touched.includes(id));
-            cache.invalidate(append(changed), items(...one.touched));
+            cache.invalidate(append(changed), itemsScope(...one.touched));
             break;
           }
           case "lists":
-            cache.invalidate(append(one.touched), lists(...one.touched));
+            cache.invalidate(append(one.touched), listsScope(...one.touched));
             break;
           case "all":
-            cache.invalidate(append(ids), all);
+            cache.invalidate(append(itemIds), allScope);
             break;
           case "push": {
             const entry = log[pushed];
             if (entry === undefined) break;
             pushed++;
-            cache.changed(
+            cache.applyPushedRows(
               position(entry.at),
               entry.changed.map((id) => rowAt(id, entry.at)),
             );
@@ -265,12 +265,12 @@ test("for any event sequence, the cache holds no invalidated value and stays wit
           }
           case "session":
             cache.clear();
-            cache.begin(position(at));
+            cache.beginSession(position(at));
             sessions = [...sessions, cache.session];
             break;
         }
         let entries = 0;
-        for (const key of [...ids, "", "even", "odd"]) {
+        for (const key of [...itemIds, "", "even", "odd"]) {
           const kept = cache.find(key)?.content;
           if (kept === undefined) continue;
           entries++;

@@ -26,7 +26,7 @@ import { position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { InvalidationScope } from "../../../protocol/lease.ts";
-import { LruList, type LruNode, unlinked } from "./lru-list.ts";
+import { LruList, type LruNode, unlinkedLruNode } from "./lru-list.ts";
 import { contentBytes, slotBytes } from "./reply-size.ts";
 
 /** An item's id, or a page's key from `pageKey`. */
@@ -79,7 +79,7 @@ export interface Capacity {
 }
 
 /** Returns all request URLs that this cached item or page answers. */
-export type UrlsOf = (key: CacheKey, content: ItemReadResult) => readonly string[];
+export type CachedUrlsFunction = (key: CacheKey, content: ItemReadResult) => readonly string[];
 
 export interface CachedValue {
   readonly key: CacheKey;
@@ -107,7 +107,7 @@ export const usesOtherItems = ({ links }: ItemRow): boolean => links?.uses !== u
  * Returns the ids of the other items that a cached value depends on: the items on a page, and the items whose stock
  * they draw on. A change to any of them invalidates the value.
  */
-function dependenciesOf(key: CacheKey, { rows }: ItemReadResult): readonly ItemId[] {
+function dependencyItemIds(key: CacheKey, { rows }: ItemReadResult): readonly ItemId[] {
   const ids = typeof key === "number" ? [] : rows.map(({ id }) => id);
   for (const { links } of rows) if (links?.uses !== undefined) ids.push(...links.uses.map(({ id }) => id));
   return ids;
@@ -116,14 +116,14 @@ function dependenciesOf(key: CacheKey, { rows }: ItemReadResult): readonly ItemI
 export class ReplyCache<Reply> {
   observer: CacheObserver | undefined;
   readonly #capacity: Capacity;
-  readonly #urlsOf: UrlsOf;
+  readonly #urlsOf: CachedUrlsFunction;
   readonly #slots = new Map<CacheKey, CacheSlot<Reply>>();
   readonly #slotsByUrl = new Map<string, CacheSlot<Reply>>();
   readonly #lru = new LruList<CacheSlot<Reply>>();
   readonly #filledItems = new Set<CacheSlot<Reply>>();
   readonly #filledPages = new Set<CacheSlot<Reply>>();
   /** The filled slots that depend on an item: pages that contain it, and items that use its stock. */
-  readonly #dependents = new Map<ItemId, Set<CacheSlot<Reply>>>();
+  readonly #dependentSlotsByItem = new Map<ItemId, Set<CacheSlot<Reply>>>();
   /**
    * Maps case-folded names to the ids of the items that had them when last seen. The map survives lease sessions, and
    * is bounded by the number of items that a market may have. An item may have been renamed since, so a caller that
@@ -131,23 +131,23 @@ export class ReplyCache<Reply> {
    */
   readonly #idsByName = new Map<string, ItemId>();
   /** Folded item names, keyed by item id. */
-  readonly #names = new Map<number, string>();
+  readonly #namesById = new Map<number, string>();
   /** For each item, the position of its last invalidation in this lease session. */
-  readonly #invalidated = new Map<number, Position>();
+  readonly #invalidatedAtByItem = new Map<number, Position>();
   #minListPosition = positionZero;
   #minPosition = positionZero;
-  #acknowledged = positionZero;
-  #changedThrough = positionZero;
+  #acknowledgedPosition = positionZero;
+  #lastPushedPosition = positionZero;
   #session = 0;
   #bytes = 0;
   #evictions = 0;
 
-  constructor(capacity: Capacity, urlsOf: UrlsOf) {
+  constructor(capacity: Capacity, urlsOf: CachedUrlsFunction) {
     this.#capacity = capacity;
     this.#urlsOf = urlsOf;
   }
 
-  get isOff(): boolean {
+  get isDisabled(): boolean {
     return this.#capacity.entries === 0;
   }
 
@@ -167,7 +167,7 @@ export class ReplyCache<Reply> {
   }
 
   /**
-   * A counter that changes with every `begin` and `clear`. Pass it back to `fill`, so that a value requested in an
+   * A counter that changes with every `beginSession` and `clear`. Pass it back to `fill`, so that a value requested in an
    * earlier lease session is not cached.
    */
   get session(): number {
@@ -179,19 +179,19 @@ export class ReplyCache<Reply> {
    * none.
    */
   get acknowledged(): Position {
-    return this.#acknowledged;
+    return this.#acknowledgedPosition;
   }
 
   /**
    * Begins a lease session with an empty cache. The leader sends no invalidations for positions up to `start`, so older
    * values are rejected.
    */
-  begin(start: Position): void {
+  beginSession(start: Position): void {
     this.clear();
     this.#minListPosition = start;
     this.#minPosition = start;
-    this.#acknowledged = start;
-    this.#changedThrough = positionZero;
+    this.#acknowledgedPosition = start;
+    this.#lastPushedPosition = positionZero;
   }
 
   /** Empties the cache at the end of a session. */
@@ -200,8 +200,8 @@ export class ReplyCache<Reply> {
     this.#slots.clear();
     this.#slotsByUrl.clear();
     this.#lru.clear();
-    this.#dependents.clear();
-    this.#invalidated.clear();
+    this.#dependentSlotsByItem.clear();
+    this.#invalidatedAtByItem.clear();
     this.#filledItems.clear();
     this.#filledPages.clear();
     this.#bytes = 0;
@@ -209,26 +209,27 @@ export class ReplyCache<Reply> {
 
   /** Drops the replies that an entry may affect. The caller acknowledges the invalidation only after this has returned. */
   invalidate(at: Position, scope: InvalidationScope): void {
-    if (at > this.#acknowledged) this.#acknowledged = at;
+    if (at > this.#acknowledgedPosition) this.#acknowledgedPosition = at;
     if (scope.kind === "all") {
       this.#minPosition = at;
       this.#minListPosition = at;
-      this.#invalidated.clear();
+      this.#invalidatedAtByItem.clear();
       if (this.observer?.isActive && this.entries > 0) this.observer.emptied();
-      for (const slot of [...this.#filledItems, ...this.#filledPages]) this.#empty(slot);
+      for (const slot of [...this.#filledItems, ...this.#filledPages]) this.#emptySlot(slot);
       return;
     }
     const dropped = this.#listForObserver();
     for (const item of scope.items) {
-      this.#invalidated.set(item, at);
+      this.#invalidatedAtByItem.set(item, at);
       const slot = this.#slots.get(item);
-      if (slot !== undefined) this.#empty(slot, dropped);
-      const dependents = this.#dependents.get(item);
-      if (dependents !== undefined) for (const dependent of [...dependents]) this.#empty(dependent, dropped);
+      if (slot !== undefined) this.#emptySlot(slot, dropped);
+      const dependents = this.#dependentSlotsByItem.get(item);
+      if (dependents !== undefined)
+        for (const dependent of [...dependents]) this.#emptySlot(dependent, dropped);
     }
     if (scope.kind !== "items") {
       this.#minListPosition = at;
-      for (const slot of this.#filledPages) this.#empty(slot, dropped);
+      for (const slot of this.#filledPages) this.#emptySlot(slot, dropped);
     }
     if (dropped?.length) this.observer?.invalidated(at, dropped);
   }
@@ -254,7 +255,7 @@ export class ReplyCache<Reply> {
   keyOf(cacheable: CacheableRead): CacheKey | undefined {
     switch (cacheable.kind) {
       case "id":
-        return this.#names.has(cacheable.id) ? cacheable.id : undefined;
+        return this.#namesById.has(cacheable.id) ? cacheable.id : undefined;
       case "name":
         return this.#idsByName.get(foldName(cacheable.name));
       case "page":
@@ -273,11 +274,11 @@ export class ReplyCache<Reply> {
    * position of the latest invalidation of any item.
    */
   minPositionOf(key: CacheKey | undefined): Position {
-    return typeof key === "number" ? this.#minItemPosition(key) : this.#acknowledged;
+    return typeof key === "number" ? this.#minItemPosition(key) : this.#acknowledgedPosition;
   }
 
   #minItemPosition(item: number): Position {
-    const invalidated = this.#invalidated.get(item);
+    const invalidated = this.#invalidatedAtByItem.get(item);
     return invalidated !== undefined && invalidated > this.#minPosition ? invalidated : this.#minPosition;
   }
 
@@ -287,8 +288,8 @@ export class ReplyCache<Reply> {
    */
   expectsPush(key: CacheKey): boolean {
     if (typeof key !== "number" || this.#slots.get(key)?.usesOtherItems) return false;
-    const invalidated = this.#invalidated.get(key);
-    return invalidated !== undefined && invalidated > this.#changedThrough;
+    const invalidated = this.#invalidatedAtByItem.get(key);
+    return invalidated !== undefined && invalidated > this.#lastPushedPosition;
   }
 
   /**
@@ -299,12 +300,12 @@ export class ReplyCache<Reply> {
     const [first] = content.rows;
     if (first === undefined) return false;
     if (typeof key === "number") this.#recordItem(first);
-    if (this.isOff || session !== this.#session || !this.#isCurrent(key, content)) return false;
+    if (this.isDisabled || session !== this.#session || !this.#isCurrent(key, content)) return false;
     let slot = this.#slots.get(key);
     // Answers may arrive out of order, so keep the newer value.
     if (slot?.content !== undefined && slot.content.position >= content.position) return true;
     slot ??= this.#createSlot(key, content);
-    this.#put(slot, content);
+    this.#storeContent(slot, content);
     this.#lru.touch(slot);
     const evicted = this.#listForObserver();
     this.#evictToCapacity(evicted);
@@ -313,26 +314,26 @@ export class ReplyCache<Reply> {
   }
 
   #recordItem({ id, name, changed }: ItemRow): void {
-    const isKnown = this.#names.has(id);
+    const isKnown = this.#namesById.has(id);
     this.#recordName(id, name);
     if (isKnown) return;
     // The entry that created the item did not invalidate it, because the item had no id when the entry was appended.
-    if (changed > this.#minItemPosition(id)) this.#invalidated.set(id, changed);
+    if (changed > this.#minItemPosition(id)) this.#invalidatedAtByItem.set(id, changed);
   }
 
   #recordName(id: ItemId, name: string): void {
     const folded = foldName(name);
-    const before = this.#names.get(id);
+    const before = this.#namesById.get(id);
     if (before === folded) return;
     if (before !== undefined && this.#idsByName.get(before) === id) this.#idsByName.delete(before);
-    this.#names.set(id, folded);
+    this.#namesById.set(id, folded);
     this.#idsByName.set(folded, id);
   }
 
   #isCurrent(key: CacheKey, content: ItemReadResult): boolean {
     const at = content.position;
     if (at < (typeof key === "number" ? this.#minItemPosition(key) : this.#minListPosition)) return false;
-    return this.isUnchanged(at, dependenciesOf(key, content), false);
+    return this.isUnchanged(at, dependencyItemIds(key, content), false);
   }
 
   /**
@@ -344,15 +345,15 @@ export class ReplyCache<Reply> {
   }
 
   /** Refills existing slots with the rows that a committed entry changed, which the leader has pushed. */
-  changed(at: Position, rows: readonly ItemRow[]): void {
-    if (at > this.#changedThrough) this.#changedThrough = at;
+  applyPushedRows(at: Position, rows: readonly ItemRow[]): void {
+    if (at > this.#lastPushedPosition) this.#lastPushedPosition = at;
     const refilled = this.#listForObserver();
     for (const row of rows) {
       const slot = this.#slots.get(row.id);
       if (slot === undefined || at < this.#minItemPosition(row.id)) continue;
       if (slot.content !== undefined && slot.content.position >= at) continue;
       const content = { position: at, rows: [row], more: false };
-      this.#put(slot, content);
+      this.#storeContent(slot, content);
       refilled?.push({ key: row.id, content });
     }
     if (refilled?.length) this.observer?.refilled(at, refilled);
@@ -369,7 +370,7 @@ export class ReplyCache<Reply> {
       unclaimedAt: 0,
       urls: [],
       contentBytes: 0,
-      ...unlinked,
+      ...unlinkedLruNode,
     };
     this.#slots.set(key, slot);
     this.#bytes += slotBytes(slot.urls);
@@ -386,17 +387,20 @@ export class ReplyCache<Reply> {
     for (const url of slot.urls) this.#slotsByUrl.set(url, slot);
   }
 
-  #put(slot: CacheSlot<Reply>, content: ItemReadResult): void {
-    this.#empty(slot);
+  #storeContent(slot: CacheSlot<Reply>, content: ItemReadResult): void {
+    this.#emptySlot(slot);
     slot.content = content;
     slot.unclaimedAt = 0;
     slot.usesOtherItems = content.rows.some(usesOtherItems);
     this.#filledSetFor(slot).add(slot);
-    const dependencies = dependenciesOf(slot.key, content);
+    const dependencies = dependencyItemIds(slot.key, content);
     slot.contentBytes = contentBytes(content.rows, dependencies.length);
     this.#bytes += slot.contentBytes;
     for (const id of dependencies)
-      this.#dependents.set(id, (this.#dependents.get(id) ?? new Set<CacheSlot<Reply>>()).add(slot));
+      this.#dependentSlotsByItem.set(
+        id,
+        (this.#dependentSlotsByItem.get(id) ?? new Set<CacheSlot<Reply>>()).add(slot),
+      );
     const [row] = content.rows;
     if (typeof slot.key !== "number" || row === undefined || row.name === slot.name) return;
     // The item was renamed.
@@ -404,7 +408,7 @@ export class ReplyCache<Reply> {
     this.#setUrls(slot, content);
   }
 
-  #empty(slot: CacheSlot<Reply>, dropped?: CachedValue[]): void {
+  #emptySlot(slot: CacheSlot<Reply>, dropped?: CachedValue[]): void {
     const { content } = slot;
     if (content === undefined) return;
     dropped?.push({ key: slot.key, content });
@@ -412,10 +416,10 @@ export class ReplyCache<Reply> {
     slot.reply = undefined;
     this.#filledSetFor(slot).delete(slot);
     this.#bytes -= slot.contentBytes;
-    for (const id of dependenciesOf(slot.key, content)) {
-      const dependents = this.#dependents.get(id);
+    for (const id of dependencyItemIds(slot.key, content)) {
+      const dependents = this.#dependentSlotsByItem.get(id);
       dependents?.delete(slot);
-      if (dependents?.size === 0) this.#dependents.delete(id);
+      if (dependents?.size === 0) this.#dependentSlotsByItem.delete(id);
     }
   }
 
@@ -432,7 +436,7 @@ export class ReplyCache<Reply> {
     const slot = key === undefined ? undefined : this.#slots.get(key);
     if (slot === undefined) return false;
     const hadReply = slot.content !== undefined;
-    this.#remove(slot);
+    this.#removeSlot(slot);
     return hadReply;
   }
 
@@ -441,13 +445,13 @@ export class ReplyCache<Reply> {
     while (this.#slots.size > entries || this.#bytes > bytes) {
       const slot = present(this.#lru.oldest, "a slot of a cache that is too full");
       if (slot.content !== undefined) this.#evictions++;
-      this.#empty(slot, evicted);
-      this.#remove(slot);
+      this.#emptySlot(slot, evicted);
+      this.#removeSlot(slot);
     }
   }
 
-  #remove(slot: CacheSlot<Reply>): void {
-    this.#empty(slot);
+  #removeSlot(slot: CacheSlot<Reply>): void {
+    this.#emptySlot(slot);
     this.#lru.remove(slot);
     this.#slots.delete(slot.key);
     this.#bytes -= slotBytes(slot.urls);

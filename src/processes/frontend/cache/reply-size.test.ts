@@ -26,12 +26,21 @@ function decodedRow(id: number, fields: Partial<ItemRow>): ItemRow {
 }
 
 const wideText = "店".repeat(100);
-const place = (i: number) => ({ location: `shop ${i}`, isAside: false, quantity: 5, held: 0, supplied: 5 });
+const stockAtLocation = (i: number) => ({
+  location: `shop ${i}`,
+  isAside: false,
+  quantity: 5,
+  held: 0,
+  supplied: 5,
+});
 
 const cases: Record<string, { readonly fields: Partial<ItemRow>; readonly rows: number }> = {
   "plain items": { fields: { name: "item" }, rows: 1 },
   "items with long texts": { fields: { name: wideText, title: wideText, topic: wideText }, rows: 1 },
-  "items at many locations": { fields: { name: "item", places: [1, 2, 3, 4, 5, 6].map(place) }, rows: 1 },
+  "items at many locations": {
+    fields: { name: "item", places: [1, 2, 3, 4, 5, 6].map(stockAtLocation) },
+    rows: 1,
+  },
   pages: { fields: { name: "item", title: "An ordinary title" }, rows: 100 },
 };
 

@@ -4,7 +4,7 @@
  */
 import type { ItemRow } from "../../../market/tables/rows.ts";
 
-const sizes = {
+const heapBytesPer = {
   slot: 320,
   /** Bytes per cached URL: its string, and its entries in the cache slot and in the URL index. */
   url: 120,
@@ -20,8 +20,8 @@ const sizes = {
 
 /** Estimates the memory of a slot with these URLs, without its content. */
 export function slotBytes(urls: readonly string[]): number {
-  let bytes = sizes.slot;
-  for (const url of urls) bytes += sizes.url + url.length;
+  let bytes = heapBytesPer.slot;
+  for (const url of urls) bytes += heapBytesPer.url + url.length;
   return bytes;
 }
 
@@ -33,6 +33,9 @@ export function contentBytes(rows: readonly ItemRow[], dependencies: number): nu
     if ((terms ?? links ?? places) !== undefined) characters += JSON.stringify([terms, links, places]).length;
   }
   return (
-    sizes.content + rows.length * sizes.row + characters * sizes.character + dependencies * sizes.dependency
+    heapBytesPer.content +
+    rows.length * heapBytesPer.row +
+    characters * heapBytesPer.character +
+    dependencies * heapBytesPer.dependency
   );
 }

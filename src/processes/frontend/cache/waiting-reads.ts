@@ -79,7 +79,7 @@ export class WaitingReads<Reader> {
       pushDeadlineMs: pushDeadlineMs ?? 0,
     };
     this.#sharedReads.set(key, created);
-    if (pushDeadlineMs === undefined) return this.#request(created);
+    if (pushDeadlineMs === undefined) return this.#createRequest(created);
     this.#awaitingPush.add(created);
     return undefined;
   }
@@ -94,7 +94,7 @@ export class WaitingReads<Reader> {
     if (dependsOnOthers)
       for (const waiter of shared.waiters)
         if (waiter.acknowledged > waiter.minPosition) waiter.minPosition = waiter.acknowledged;
-    return this.#take(shared, ({ minPosition }) => minPosition <= at);
+    return this.#removeWaiters(shared, ({ minPosition }) => minPosition <= at);
   }
 
   /**
@@ -110,21 +110,21 @@ export class WaitingReads<Reader> {
     const shared = this.#sharedReads.get(key);
     if (shared === undefined || shared.requestNumber !== number) return { failed: [], request: undefined };
     const failedEarly = !answered && nowMs < requestDeadlineMs;
-    const failed = this.#take(shared, ({ deadlineMs }) => failedEarly || deadlineMs <= nowMs);
-    return { failed, request: shared.waiters.length === 0 ? undefined : this.#request(shared) };
+    const failed = this.#removeWaiters(shared, ({ deadlineMs }) => failedEarly || deadlineMs <= nowMs);
+    return { failed, request: shared.waiters.length === 0 ? undefined : this.#createRequest(shared) };
   }
 
   /**
    * Call this when the leader has pushed every change up to position `at`, after calling `release` for the pushed rows.
    * Returns requests for the readers that expected one of those pushes and did not get it.
    */
-  pushedThrough(at: Position): readonly SharedRequest[] {
-    return this.#requestWhere(({ waiters }) => waiters.every(({ minPosition }) => minPosition <= at));
+  requestsForMissedPushes(at: Position): readonly SharedRequest[] {
+    return this.#createRequestsWhere(({ waiters }) => waiters.every(({ minPosition }) => minPosition <= at));
   }
 
   /** Returns requests for the values that the leader did not push in time. */
-  overdue(nowMs: number): readonly SharedRequest[] {
-    return this.#requestWhere(({ pushDeadlineMs }) => pushDeadlineMs <= nowMs);
+  requestsForOverduePushes(nowMs: number): readonly SharedRequest[] {
+    return this.#createRequestsWhere(({ pushDeadlineMs }) => pushDeadlineMs <= nowMs);
   }
 
   /** Removes and returns all readers. */
@@ -138,14 +138,15 @@ export class WaitingReads<Reader> {
     return readers;
   }
 
-  #requestWhere(predicate: (shared: SharedRead<Reader>) => boolean): readonly SharedRequest[] {
+  #createRequestsWhere(predicate: (shared: SharedRead<Reader>) => boolean): readonly SharedRequest[] {
     if (this.#awaitingPush.size === 0) return [];
     const requests: SharedRequest[] = [];
-    for (const shared of this.#awaitingPush) if (predicate(shared)) requests.push(this.#request(shared));
+    for (const shared of this.#awaitingPush)
+      if (predicate(shared)) requests.push(this.#createRequest(shared));
     return requests;
   }
 
-  #request(shared: SharedRead<Reader>): SharedRequest {
+  #createRequest(shared: SharedRead<Reader>): SharedRequest {
     this.#awaitingPush.delete(shared);
     shared.requestNumber = ++this.#lastRequest;
     let [{ minPosition, deadlineMs }] = shared.waiters as [Waiter<Reader>];
@@ -157,7 +158,7 @@ export class WaitingReads<Reader> {
     return { number, key, cacheable, minPosition, deadlineMs };
   }
 
-  #take(shared: SharedRead<Reader>, isDone: (waiter: Waiter<Reader>) => boolean): readonly Reader[] {
+  #removeWaiters(shared: SharedRead<Reader>, isDone: (waiter: Waiter<Reader>) => boolean): readonly Reader[] {
     const done: Reader[] = [];
     const remaining: Waiter<Reader>[] = [];
     for (const waiter of shared.waiters) {

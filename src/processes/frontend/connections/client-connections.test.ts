@@ -7,15 +7,15 @@ import { type TestContext, test } from "node:test";
 import type { Peer } from "../../../api/http/request/caller.ts";
 import { liveLimits } from "../../../api/routes/live/limits.ts";
 import { until } from "../testing/fake-world.test-support.ts";
-import { listenerFor } from "../testing/listener.test-support.ts";
+import { openTestListener } from "../testing/listener.test-support.ts";
 
-const get = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
+const rawGet = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
 
 /**
  * Starts a listener whose handler obeys words in the URL: `protect`, `release`, `never` (no reply) and `node` (no
  * direct answer). Its fake clock advances by one millisecond per request.
  */
-async function serve(t: TestContext, connections: number) {
+async function startListener(t: TestContext, connections: number) {
   const clock = { ms: 0 };
   const log: string[] = [];
   const handle = (url: string, peer: Peer, reply: () => void): boolean => {
@@ -26,7 +26,7 @@ async function serve(t: TestContext, connections: number) {
     if (!url.includes("never")) reply();
     return true;
   };
-  const listener = await listenerFor(
+  const listener = await openTestListener(
     t,
     {
       now: () => clock.ms,
@@ -40,7 +40,7 @@ async function serve(t: TestContext, connections: number) {
   );
   const open = (): Socket => connect(listener.port, "127.0.0.1").on("error", () => undefined);
   const ask = async (socket: Socket, url: string): Promise<string> => {
-    socket.write(get(url));
+    socket.write(rawGet(url));
     return String(await once(socket, "data"));
   };
   const used = async (url: string): Promise<Socket> => {
@@ -52,9 +52,9 @@ async function serve(t: TestContext, connections: number) {
 }
 
 test("at the connection limit, new connections evict silent clients and incomplete requests, but no protected or busy connection", async (t) => {
-  const { connections, clock, log, open, ask, used } = await serve(t, 8);
+  const { connections, clock, log, open, ask, used } = await startListener(t, 8);
   const protectedSockets = [await used("/protect"), await used("/node/protect")];
-  const busy = ["/never", "/node/never"].map((url) => open().end(get(url)).resume());
+  const busy = ["/never", "/node/never"].map((url) => open().end(rawGet(url)).resume());
   await until("both requests", () => log.length === 4);
   clock.ms += 5_000;
   for (let i = 0; i < 20; i++)
@@ -71,7 +71,7 @@ test("at the connection limit, new connections evict silent clients and incomple
 });
 
 test("a connection protected from eviction is still evicted after a second idle, but only after all ordinary ones", async (t) => {
-  const { clock, open, ask, used } = await serve(t, 3);
+  const { clock, open, ask, used } = await startListener(t, 3);
   const [first, second, ordinary] = [await used("/protect"), await used("/protect"), await used("/")];
   await ask(first, "/");
   assert.match(await ask(open(), "/"), /^HTTP\/1.1 503/);
@@ -81,7 +81,7 @@ test("a connection protected from eviction is still evicted after a second idle,
 
 for (const path of ["/direct", "/node"]) {
   test(`when connections are scarce, the handler of ${path} can close its connection after the reply, unless it is protected`, async (t) => {
-    const { open, ask, used } = await serve(t, 3);
+    const { open, ask, used } = await startListener(t, 3);
     const buyer = open();
     assert.match(await ask(buyer, `${path}/release`), /Connection: keep-alive/);
     assert.match(await ask(await used("/protect"), `${path}/release`), /Connection: keep-alive/);
@@ -91,7 +91,7 @@ for (const path of ["/direct", "/node"]) {
 }
 
 test("a hold request on a new connection is answered ahead of earlier waiting-room polls, and no poll is lost", async (t) => {
-  const { connections, clock, log, ask, used } = await serve(t, 100);
+  const { connections, clock, log, ask, used } = await startListener(t, 100);
   const buyers = await Promise.all(Array.from({ length: 60 }, () => used("/")));
   log.length = 0;
   const beganMs = clock.ms;
@@ -104,20 +104,20 @@ test("a hold request on a new connection is answered ahead of earlier waiting-ro
 });
 
 test("a queued waiting-room poll is answered even if its body arrives late, another request follows it, and the client half-closes", async (t) => {
-  const { log, ask, used } = await serve(t, 100);
+  const { log, ask, used } = await startListener(t, 100);
   const buyers = await Promise.all(Array.from({ length: 20 }, () => used("/")));
   const last = (await used("/")).setNoDelay().pause();
   const ahead = buyers.map((buyer) => ask(buyer, "/sales/drop/queue"));
   last.write("POST /sales/late/queue HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n");
   await Promise.race(ahead);
-  assert.equal((await text(last.end(`{}${get("/behind")}`))).match(/200 OK/g)?.length, 2);
+  assert.equal((await text(last.end(`{}${rawGet("/behind")}`))).match(/200 OK/g)?.length, 2);
   assert.deepEqual(log.slice(-2), ["/sales/late/queue", "/behind"]);
 });
 
 test("queued waiting-room polls and live streams together still leave connections free for holds", async (t) => {
-  const { connections, log, open, used } = await serve(t, 64);
+  const { connections, log, open, used } = await startListener(t, 64);
   const streams = connections.max * liveLimits.connectionShare;
-  for (let i = 0; i < streams; i++) open().write(get("/never"));
+  for (let i = 0; i < streams; i++) open().write(rawGet("/never"));
   await until("all streams", () => log.length === streams);
   await Promise.all(
     Array.from({ length: 60 }, (_, i) => used(i % 20 === 19 ? "/holds" : "/sales/drop/queue")),

@@ -49,13 +49,13 @@ export class ClientConnections {
   readonly #now: () => number;
   readonly #warn: (message: string) => void;
   /** Idle connections that are not protected, including those that have not completed a handshake or a request head. */
-  readonly #ordinary: IdleSlots = { list: new LruList(), count: 0 };
-  readonly #protected: IdleSlots = { list: new LruList(), count: 0 };
+  readonly #idleOrdinary: IdleSlots = { list: new LruList(), count: 0 };
+  readonly #idleProtected: IdleSlots = { list: new LruList(), count: 0 };
   readonly #knownAddresses = new Set<string | undefined>();
-  #open = 0;
+  #openCount = 0;
   #evictions = 0;
   #refusals = 0;
-  #warnedMs = Number.NEGATIVE_INFINITY;
+  #lastWarningMs = Number.NEGATIVE_INFINITY;
   /** The number of refused connections that are still open so that they can receive their 503. */
   #pendingRefusals = 0;
 
@@ -68,7 +68,7 @@ export class ClientConnections {
 
   /** The number of connections being served. */
   get open(): number {
-    return this.#open;
+    return this.#openCount;
   }
 
   /** The number of connections refused since this process started. */
@@ -86,12 +86,14 @@ export class ClientConnections {
    * after their replies.
    */
   get isCrowded(): boolean {
-    return this.#open > this.max * httpLimits.crowdedShare;
+    return this.#openCount > this.max * httpLimits.crowdedShare;
   }
 
   /** Whether so many connections have a request in progress that soon none could be evicted for a new connection. */
   get areMostBusy(): boolean {
-    return this.#open - this.#ordinary.count - this.#protected.count > this.max * httpLimits.busyShare;
+    return (
+      this.#openCount - this.#idleOrdinary.count - this.#idleProtected.count > this.max * httpLimits.busyShare
+    );
   }
 
   /**
@@ -99,7 +101,7 @@ export class ClientConnections {
    * socket may already be destroyed.
    */
   add(socket: Socket): ConnectionSlot | undefined {
-    if (this.#open >= this.max && !this.#evict()) {
+    if (this.#openCount >= this.max && !this.#evictIdleConnection()) {
       this.#refuse(socket);
       return undefined;
     }
@@ -111,9 +113,9 @@ export class ClientConnections {
       newer: undefined,
       older: undefined,
     };
-    this.#open++;
+    this.#openCount++;
     this.markIdle(slot);
-    socket.on("close", () => this.#free(slot));
+    socket.on("close", () => this.#freeSlot(slot));
     return slot;
   }
 
@@ -144,17 +146,17 @@ export class ClientConnections {
 
   markIdle(slot: ConnectionSlot): void {
     if (slot.socket === undefined || slot.idleIn !== undefined) return;
-    slot.idleIn = slot.isProtected ? this.#protected : this.#ordinary;
+    slot.idleIn = slot.isProtected ? this.#idleProtected : this.#idleOrdinary;
     slot.idleIn.list.touch(slot);
     slot.idleIn.count++;
     slot.idleSinceMs = this.#now();
   }
 
-  #free(slot: ConnectionSlot): void {
+  #freeSlot(slot: ConnectionSlot): void {
     if (slot.socket === undefined) return;
     this.markBusy(slot);
     slot.socket = undefined;
-    this.#open--;
+    this.#openCount--;
   }
 
   /**
@@ -162,16 +164,16 @@ export class ClientConnections {
    * spared, because a request may be in transit. But if many unprotected connections are idle, the oldest is closed
    * anyway: otherwise a flood of silent clients could lock everybody out.
    */
-  #evict(): boolean {
-    const [ordinary, protectedSlot] = [this.#ordinary.list.oldest, this.#protected.list.oldest];
-    const areManyIdle = this.#ordinary.count > Math.ceil(this.max * httpLimits.newcomersShare);
+  #evictIdleConnection(): boolean {
+    const [ordinary, protectedSlot] = [this.#idleOrdinary.list.oldest, this.#idleProtected.list.oldest];
+    const areManyIdle = this.#idleOrdinary.count > Math.ceil(this.max * httpLimits.newcomersShare);
     const idleBeforeMs = this.#now() - httpLimits.evictableAfterMs;
     const slot = areManyIdle
       ? ordinary
       : [ordinary, protectedSlot].find((one) => one && one.idleSinceMs <= idleBeforeMs);
     if (slot === undefined) return false;
     slot.socket?.destroy();
-    this.#free(slot);
+    this.#freeSlot(slot);
     this.#evictions++;
     return true;
   }
@@ -189,8 +191,8 @@ export class ClientConnections {
       socket.destroy();
     }
     const nowMs = this.#now();
-    if (nowMs - this.#warnedMs < httpLimits.refusalWarningEveryMs) return;
-    this.#warnedMs = nowMs;
+    if (nowMs - this.#lastWarningMs < httpLimits.refusalWarningEveryMs) return;
+    this.#lastWarningMs = nowMs;
     this.#warn(
       `${this.max} connections are open, and new ones are refused. The limit depends on the limit on open files, \`ulimit -n\`; see docs/operations.md.`,
     );

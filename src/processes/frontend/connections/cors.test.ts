@@ -1,11 +1,11 @@
 /** Tests the CORS headers that let web pages of other origins call the API and read its replies. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { shareWorld, under, worldFor } from "../testing/fake-world.test-support.ts";
+import { shareWorld, withIdempotencyKey, worldFor } from "../testing/fake-world.test-support.ts";
 
-const shop = "https://shop.example";
-const local = "http://localhost:5173";
-const fish = { name: "FishCo", quantity: 1 };
+const shopOrigin = "https://shop.example";
+const localOrigin = "http://localhost:5173";
+const fishOrder = { name: "FishCo", quantity: 1 };
 
 /**
  * Headers that need no entry in Access-Control-Expose-Headers: the Fetch standard lets every page read them, or no
@@ -14,7 +14,7 @@ const fish = { name: "FishCo", quantity: 1 };
 const headersNotToExpose =
   /^(cache-control|content-(type|length)|connection|keep-alive|date|vary|access-control-.*)$/;
 
-const calls: readonly (readonly [method: string, path: string, status: number])[] = [
+const sampleRequests: readonly (readonly [method: string, path: string, status: number])[] = [
   ["GET", "/stocks/FishCo", 200],
   ["GET", "/stocks", 200],
   ["GET", "/orders/0", 200],
@@ -29,15 +29,15 @@ const calls: readonly (readonly [method: string, path: string, status: number])[
   ["POST", "/orders", 415],
 ];
 
-const ask = (url: string, method: string, origin?: string, more: Record<string, string> = {}) =>
+const fetchFromOrigin = (url: string, method: string, origin?: string, more: Record<string, string> = {}) =>
   fetch(url, { method, headers: { ...(origin !== undefined && { origin }), ...more } });
 const preflight = (url: string, origin: string, method: string) =>
-  ask(url, "OPTIONS", origin, { "access-control-request-method": method });
+  fetchFromOrigin(url, "OPTIONS", origin, { "access-control-request-method": method });
 
 describe("a front-end that allows CORS requests from two origins", () => {
   const world = shareWorld({
     token: "sesame",
-    allowedOrigins: [shop, local],
+    allowedOrigins: [shopOrigin, localOrigin],
     cache: 8,
     prepare: ({ leases }) => {
       leases.remainingMs = 2_000;
@@ -45,18 +45,18 @@ describe("a front-end that allows CORS requests from two origins", () => {
   });
 
   test("lets only pages of those origins read its replies", async () => {
-    await world.post("/orders", fish);
-    for (const [method, path, status] of calls) {
+    await world.post("/orders", fishOrder);
+    for (const [method, path, status] of sampleRequests) {
       for (const origin of [
-        shop,
-        local,
+        shopOrigin,
+        localOrigin,
         "https://other.example",
-        `${shop}.evil.example`,
+        `${shopOrigin}.evil.example`,
         "null",
         undefined,
       ]) {
-        const { status: sent, headers } = await ask(world.url + path, method, origin);
-        const allowed = origin === shop || origin === local ? origin : null;
+        const { status: sent, headers } = await fetchFromOrigin(world.url + path, method, origin);
+        const allowed = origin === shopOrigin || origin === localOrigin ? origin : null;
         const seen = [sent, headers.get("vary"), headers.get("access-control-allow-origin")];
         assert.deepEqual(seen, [status, "Origin", allowed], `${method} ${path} from ${origin}`);
         const exposed = (headers.get("access-control-expose-headers") ?? "").toLowerCase().split(", ");
@@ -70,8 +70,11 @@ describe("a front-end that allows CORS requests from two origins", () => {
 
   test("exposes the idempotency headers of an order's reply to those origins, also for a replayed reply", async () => {
     for (const replayed of [null, "true"]) {
-      const { headers } = await world.post("/orders", fish, { origin: shop, ...under("shared") });
-      assert.equal(headers.get("access-control-allow-origin"), shop);
+      const { headers } = await world.post("/orders", fishOrder, {
+        origin: shopOrigin,
+        ...withIdempotencyKey("shared"),
+      });
+      assert.equal(headers.get("access-control-allow-origin"), shopOrigin);
       assert.equal(headers.get("idempotent-replayed"), replayed);
       const exposed = headers.get("access-control-expose-headers") ?? "";
       assert.match(exposed, /Idempotency-Key, Idempotent-Replayed/);
@@ -85,8 +88,8 @@ describe("a front-end that allows CORS requests from two origins", () => {
     for (const [path, methods] of Object.entries(paths)) {
       for (const method of Object.keys(methods).map((name) => name.toUpperCase())) {
         const url = `${world.url}${allowed % 2 === 0 ? "" : "/api"}${path.replace(/{\w+}/, "1")}`;
-        const { status, headers } = await preflight(url, shop, method);
-        assert.deepEqual([status, headers.get("access-control-allow-origin")], [200, shop]);
+        const { status, headers } = await preflight(url, shopOrigin, method);
+        assert.deepEqual([status, headers.get("access-control-allow-origin")], [200, shopOrigin]);
         assert.ok(headers.get("access-control-allow-methods")?.split(", ").includes(method), method);
         const accepted = "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Request-Id";
         assert.equal(headers.get("access-control-allow-headers"), accepted);
@@ -105,10 +108,10 @@ describe("a front-end that allows CORS requests from two origins", () => {
 });
 
 test("allowing the origin * sends the same CORS headers to every origin, without Vary", async (t) => {
-  const world = await worldFor(t, { allowedOrigins: ["*", shop], dialect: "asterix" });
+  const world = await worldFor(t, { allowedOrigins: ["*", shopOrigin], dialect: "asterix" });
   for (const path of ["/stocks/FishCo", "/stocks/nix", "/api/stocks/FishCo"]) {
-    for (const origin of [shop, "null", undefined]) {
-      const { headers } = await ask(world.url + path, "GET", origin);
+    for (const origin of [shopOrigin, "null", undefined]) {
+      const { headers } = await fetchFromOrigin(world.url + path, "GET", origin);
       assert.deepEqual([headers.get("access-control-allow-origin"), headers.get("vary")], ["*", null]);
     }
   }
@@ -118,8 +121,8 @@ test("allowing the origin * sends the same CORS headers to every origin, without
 test("without allowed origins there are no CORS headers", async (t) => {
   const { url } = await worldFor(t);
   const replies = [
-    await ask(`${url}/stocks/FishCo`, "GET", shop),
-    await preflight(`${url}/orders`, shop, "POST"),
+    await fetchFromOrigin(`${url}/stocks/FishCo`, "GET", shopOrigin),
+    await preflight(`${url}/orders`, shopOrigin, "POST"),
   ];
   for (const [i, { status, headers }] of replies.entries()) {
     assert.equal(status, i === 0 ? 200 : 405);

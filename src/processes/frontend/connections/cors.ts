@@ -7,7 +7,7 @@
  */
 
 import type { HttpContext } from "../../../api/http/request/http-context.ts";
-import { header, respondData, respondProblem } from "../../../api/http/request/http-context.ts";
+import { headerValue, respondData, respondProblem } from "../../../api/http/request/http-context.ts";
 import { describeValue, problem } from "../../../api/http/request/problem.ts";
 
 /** The methods of the API and of all dialects. */
@@ -66,10 +66,10 @@ export function createCors(allowedOrigins: readonly string[]): Cors | undefined 
     ] as const;
   const byOrigin = new Map(allowedOrigins.map((origin) => [origin, headersAllowing(origin)]));
   return {
-    headers: (request) => byOrigin.get(allowsAll ? "*" : (header(request, "origin") ?? "")) ?? vary,
+    headers: (request) => byOrigin.get(allowsAll ? "*" : (headerValue(request, "origin") ?? "")) ?? vary,
     preflight(request) {
-      const origin = request.method === "OPTIONS" ? header(request, "origin") : undefined;
-      if (origin === undefined || !header(request, "access-control-request-method")) return undefined;
+      const origin = request.method === "OPTIONS" ? headerValue(request, "origin") : undefined;
+      if (origin === undefined || !headerValue(request, "access-control-request-method")) return undefined;
       return { origin, isAllowed: allowsAll || byOrigin.has(origin) };
     },
   };

@@ -3,14 +3,14 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { longTest } from "../../../lib/depth.test-support.ts";
-import { raw, until } from "../testing/fake-world.test-support.ts";
-import { listenerFor, type TestListener } from "../testing/listener.test-support.ts";
+import { sendRaw, until } from "../testing/fake-world.test-support.ts";
+import { openTestListener, type TestListener } from "../testing/listener.test-support.ts";
 import type { AnswerDirectly, RequestHandler } from "./http-connection.ts";
 
 /**
  * A running test server. `log` records each request's URL, and whether it was answered directly or by Node's server.
  */
-interface Served {
+interface TestServer {
   readonly server: TestListener;
   readonly port: number;
   readonly log: string[];
@@ -25,7 +25,10 @@ const largeText = "x".repeat(32 * 1024 * 1024);
  * Starts a test server. It answers URLs under `/direct` on the fast path, without Node's HTTP server. A URL that ends
  * in `/later` waits until the test calls `answer`, and one that begins with `/last` closes its connection.
  */
-async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2]): Promise<Served> {
+async function startServer(
+  t: TestContext,
+  limits?: Parameters<typeof openTestListener>[2],
+): Promise<TestServer> {
   const replyTo = (url: string, reply: (padding: string) => void): void => {
     const send = (): void => reply(url.endsWith("/large") ? largeText : "");
     if (url.endsWith("/later")) served.answer = send;
@@ -48,8 +51,8 @@ async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2])
     });
     return true;
   };
-  const server = await listenerFor(t, { answer, answerDirectly }, limits);
-  const served: Served = { server, port: server.port, log: [], answer: undefined };
+  const server = await openTestListener(t, { answer, answerDirectly }, limits);
+  const served: TestServer = { server, port: server.port, log: [], answer: undefined };
   return served;
 }
 
@@ -62,32 +65,32 @@ interface Client {
 }
 
 /** Connects a client, sends a first request, and waits for its reply. */
-async function connected({ port }: Served, first = "/first"): Promise<Client> {
+async function connectClient({ port }: TestServer, first = "/first"): Promise<Client> {
   const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true });
   let text = "";
   socket.on("data", (chunk) => {
     text += chunk;
   });
   const received = (body: string): Promise<void> => until(body, () => text.endsWith(body));
-  socket.write(get(first));
+  socket.write(rawGet(first));
   await received(`${first}.`);
   return { socket, text: () => text, received };
 }
 
-const get = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
-const post = (url: string, body: string, fields = ""): string =>
+const rawGet = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
+const rawPost = (url: string, body: string, fields = ""): string =>
   `POST ${url} HTTP/1.1\r\nHost: a\r\n${fields}Content-Length: ${body.length}\r\n\r\n${body}`;
 
 test("simple, complete requests are answered on the fast path, and other requests on the same connection by Node's HTTP server", async (t) => {
-  const served = await serve(t);
-  const { socket, received } = await connected(served);
+  const served = await startServer(t);
+  const { socket, received } = await connectClient(served);
   for (const [request, reply] of [
-    [get("/direct/1"), "direct/direct/1."],
-    [get("/other"), "node/other."],
-    [post("/direct/2", "body"), "direct/direct/2body."],
-    [post("/direct/3", "body", "Connection: Keep-Alive\r\n"), "direct/direct/3body."],
-    [post("/direct/4", "body", "Host: b\r\n"), "node/direct/4."],
-    [get("/direct/5"), "direct/direct/5."],
+    [rawGet("/direct/1"), "direct/direct/1."],
+    [rawGet("/other"), "node/other."],
+    [rawPost("/direct/2", "body"), "direct/direct/2body."],
+    [rawPost("/direct/3", "body", "Connection: Keep-Alive\r\n"), "direct/direct/3body."],
+    [rawPost("/direct/4", "body", "Host: b\r\n"), "node/direct/4."],
+    [rawGet("/direct/5"), "direct/direct/5."],
   ] as const) {
     socket.write(request);
     await received(reply);
@@ -95,48 +98,48 @@ test("simple, complete requests are answered on the fast path, and other request
 });
 
 test("a request whose body arrives in pieces goes to Node's HTTP server, and the next request takes the fast path again", async (t) => {
-  const served = await serve(t);
-  const { socket, received } = await connected(served);
-  const request = post("/direct/pieces", "x".repeat(100_000));
+  const served = await startServer(t);
+  const { socket, received } = await connectClient(served);
+  const request = rawPost("/direct/pieces", "x".repeat(100_000));
   socket.setNoDelay(true);
   for (const at of [0, 40_000, 80_000]) {
     socket.write(request.slice(at, at + 40_000));
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
   await received("node/direct/pieces.");
-  socket.write(get("/direct/next"));
+  socket.write(rawGet("/direct/next"));
   await received("direct/direct/next.");
 });
 
 test("after a request that the fast parser does not recognise, the connection stays with Node's server", async (t) => {
   const chunked =
     "POST /direct/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n";
-  const cut = get("/direct/a");
+  const cut = rawGet("/direct/a");
   for (const pieces of [
-    [get("/direct/b") + get("/direct/a")],
+    [rawGet("/direct/b") + rawGet("/direct/a")],
     [chunked],
     [cut.slice(0, 20), cut.slice(20)],
   ]) {
-    const served = await serve(t);
-    const { socket, received } = await connected(served);
+    const served = await startServer(t);
+    const { socket, received } = await connectClient(served);
     socket.setNoDelay(true);
     for (const piece of pieces) {
       socket.write(piece);
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
     await received("node/direct/a.");
-    socket.write(get("/direct/c"));
+    socket.write(rawGet("/direct/c"));
     await received("node/direct/c.");
     assert.ok(served.log.every((line) => line.startsWith("node ")));
   }
 });
 
 test("pipelined requests are answered in order", async (t) => {
-  const served = await serve(t);
-  const { socket, text, received } = await connected(served);
-  socket.write(get("/direct/later"));
+  const served = await startServer(t);
+  const { socket, text, received } = await connectClient(served);
+  socket.write(rawGet("/direct/later"));
   await until("the request waits", () => served.answer !== undefined);
-  socket.write(get("/other") + get("/direct/6"));
+  socket.write(rawGet("/other") + rawGet("/direct/6"));
   await new Promise((resolve) => setTimeout(resolve, 20));
   assert.equal(served.log.at(-1), "direct /direct/later");
   served.answer?.();
@@ -145,10 +148,10 @@ test("pipelined requests are answered in order", async (t) => {
 });
 
 test("a client that half-closes still gets its reply before the connection closes", async (t) => {
-  const served = await serve(t);
-  const { socket, text } = await connected(served);
+  const served = await startServer(t);
+  const { socket, text } = await connectClient(served);
   const ended = once(socket, "end");
-  socket.end(get("/direct/later"));
+  socket.end(rawGet("/direct/later"));
   await until("the request waits", () => served.answer !== undefined);
   await new Promise((resolve) => setTimeout(resolve, 20));
   served.answer?.();
@@ -158,14 +161,14 @@ test("a client that half-closes still gets its reply before the connection close
 
 test("a client that pipelines requests and half-closes gets all replies before the connection closes", async (t) => {
   for (const [more, last] of [
-    [get("/other"), "node/other."],
-    [get("/other") + get("/direct/7"), "node/direct/7."],
-    [get("/direct/8"), "direct/direct/8."],
+    [rawGet("/other"), "node/other."],
+    [rawGet("/other") + rawGet("/direct/7"), "node/direct/7."],
+    [rawGet("/direct/8"), "direct/direct/8."],
   ] as const) {
-    const served = await serve(t);
-    const { socket, text } = await connected(served);
+    const served = await startServer(t);
+    const { socket, text } = await connectClient(served);
     const ended = once(socket, "end");
-    socket.write(get("/direct/later"));
+    socket.write(rawGet("/direct/later"));
     await until("the request waits", () => served.answer !== undefined);
     socket.end(more);
     await new Promise((resolve) => setTimeout(resolve, 20));
@@ -176,9 +179,9 @@ test("a client that pipelines requests and half-closes gets all replies before t
 });
 
 test("draining the server closes idle connections, but not one that is waiting for a reply", async (t) => {
-  const served = await serve(t);
-  const [waiting, idle] = [await connected(served), await connected(served)];
-  waiting.socket.write(get("/direct/later"));
+  const served = await startServer(t);
+  const [waiting, idle] = [await connectClient(served), await connectClient(served)];
+  waiting.socket.write(rawGet("/direct/later"));
   await until("the request waits", () => served.answer !== undefined);
   const closed = once(idle.socket, "end");
   served.server.drain();
@@ -188,10 +191,10 @@ test("draining the server closes idle connections, but not one that is waiting f
 });
 
 test("draining the server does not cut off a large reply that the client has not read yet", async (t) => {
-  const served = await serve(t);
-  const [reading, idle] = [await connected(served), await connected(served)];
+  const served = await startServer(t);
+  const [reading, idle] = [await connectClient(served), await connectClient(served)];
   reading.socket.pause();
-  reading.socket.write(get("/direct/large"));
+  reading.socket.write(rawGet("/direct/large"));
   await until("the request is answered", () => served.log.at(-1) === "direct /direct/large");
   const closed = once(idle.socket, "end");
   served.server.drain();
@@ -203,9 +206,9 @@ test("draining the server does not cut off a large reply that the client has not
 });
 
 test("sending a reply after the client has reset the connection does not throw", async (t) => {
-  const served = await serve(t);
-  const { socket } = await connected(served);
-  socket.write(get("/direct/later"));
+  const served = await startServer(t);
+  const { socket } = await connectClient(served);
+  socket.write(rawGet("/direct/later"));
   await until("the request waits", () => served.answer !== undefined);
   socket.resetAndDestroy();
   await until("the connection is closed", () => served.server.connections.open === 0);
@@ -213,11 +216,11 @@ test("sending a reply after the client has reset the connection does not throw",
 });
 
 test("a fast-path request that is pipelined behind a slow request in Node's HTTP server is answered after that request", async (t) => {
-  const served = await serve(t);
-  const { socket, text, received } = await connected(served);
-  socket.write(get("/later"));
+  const served = await startServer(t);
+  const { socket, text, received } = await connectClient(served);
+  socket.write(rawGet("/later"));
   await until("the request waits", () => served.answer !== undefined);
-  socket.write(get("/direct/9"));
+  socket.write(rawGet("/direct/9"));
   await until("both were read", () => served.log.length === 3);
   served.answer?.();
   await received("node/direct/9.");
@@ -225,9 +228,9 @@ test("a fast-path request that is pipelined behind a slow request in Node's HTTP
 });
 
 test("requests pipelined after a request that closes the connection are not executed", async (t) => {
-  const served = await serve(t);
-  const { socket, text } = await connected(served);
-  socket.write(get("/last/later") + get("/other"));
+  const served = await startServer(t);
+  const { socket, text } = await connectClient(served);
+  socket.write(rawGet("/last/later") + rawGet("/other"));
   await until("the request waits", () => served.answer !== undefined);
   served.answer?.();
   await once(socket, "end");
@@ -236,14 +239,14 @@ test("requests pipelined after a request that closes the connection are not exec
 });
 
 test("a request that arrives while the server drains is answered, and then its connection is closed", async (t) => {
-  const served = await serve(t);
-  const { socket, text, received } = await connected(served);
-  socket.write(get("/direct/later"));
+  const served = await startServer(t);
+  const { socket, text, received } = await connectClient(served);
+  socket.write(rawGet("/direct/later"));
   await until("the request waits", () => served.answer !== undefined);
   served.server.drain();
   served.answer?.();
   await received("direct/direct/later.");
-  socket.write(get("/direct/10"));
+  socket.write(rawGet("/direct/10"));
   await once(socket, "end");
   assert.match(text(), /Connection: close\r\n.*node\/direct\/10\.$/s);
 });
@@ -251,12 +254,12 @@ test("a request that arrives while the server drains is answered, and then its c
 longTest(
   "the server stops reading from a client that does not read its replies, and delivers every reply once the client reads again",
   async (t) => {
-    const served = await serve(t);
-    const { socket, text } = await connected(served);
-    socket.pause().write(get("/large"));
+    const served = await startServer(t);
+    const { socket, text } = await connectClient(served);
+    socket.pause().write(rawGet("/large"));
     await until("the request is answered", () => served.log.length === 2);
     const requests = 3_000;
-    socket.end(post("/other", "x".repeat(10_000)).repeat(requests));
+    socket.end(rawPost("/other", "x".repeat(10_000)).repeat(requests));
     await new Promise((resolve) => setTimeout(resolve, 500));
     // Node stops once the waiting replies reach 64 KiB, after about 500 requests.
     assert.ok(served.log.length < requests / 2, `${served.log.length} requests were executed`);
@@ -270,12 +273,12 @@ const shortTimeouts = { headersTimeoutMs: 300, requestTimeoutMs: 600 };
 
 for (const [what, begun, limitMs] of [
   ["head", "GET /direct HTTP/1.1\r\nX: ", shortTimeouts.headersTimeoutMs],
-  ["body", post("/direct", "x".repeat(100_000)).slice(0, 100), shortTimeouts.requestTimeoutMs],
+  ["body", rawPost("/direct", "x".repeat(100_000)).slice(0, 100), shortTimeouts.requestTimeoutMs],
 ] as const) {
   test(`a request whose ${what} arrives too slowly is refused with 408, after the replies to earlier requests`, async (t) => {
-    const served = await serve(t, shortTimeouts);
-    const { socket, text } = await connected(served);
-    socket.write(get("/later"));
+    const served = await startServer(t, shortTimeouts);
+    const { socket, text } = await connectClient(served);
+    socket.write(rawGet("/later"));
     await until("the request waits", () => served.answer !== undefined);
     const startedMs = performance.now();
     socket.write(begun);
@@ -289,57 +292,57 @@ for (const [what, begun, limitMs] of [
 }
 
 test("the timeouts for receiving a request do not close idle connections or connections that wait for a slow reply", async (t) => {
-  const served = await serve(t, shortTimeouts);
-  const [idle, waiting] = [await connected(served), await connected(served)];
+  const served = await startServer(t, shortTimeouts);
+  const [idle, waiting] = [await connectClient(served), await connectClient(served)];
   idle.socket.write("\r\n");
-  waiting.socket.write(get("/later"));
+  waiting.socket.write(rawGet("/later"));
   await once(connect(served.port, "127.0.0.1").resume(), "end");
   await new Promise((resolve) => setTimeout(resolve, shortTimeouts.requestTimeoutMs));
   served.answer?.();
   for (const { socket, received } of [idle, waiting]) {
-    socket.write(get("/other"));
+    socket.write(rawGet("/other"));
     await received("node/other.");
   }
 });
 
 test("a connection without traffic is closed on timeout, whether it is idle or waits for a reply", async (t) => {
-  const served = await serve(t, { keepAliveMs: 1, connectionTimeoutMs: 500 });
-  const [idle, waiting] = [await connected(served), await connected(served)];
-  idle.socket.write(get("/direct/11"));
-  waiting.socket.write(get("/later"));
+  const served = await startServer(t, { keepAliveMs: 1, connectionTimeoutMs: 500 });
+  const [idle, waiting] = [await connectClient(served), await connectClient(served)];
+  idle.socket.write(rawGet("/direct/11"));
+  waiting.socket.write(rawGet("/later"));
   await Promise.all([once(idle.socket, "end"), once(waiting.socket, "end")]);
   assert.ok(idle.text().endsWith("direct/direct/11.") && waiting.text().endsWith("node/first."));
 });
 
 test("a fast-path reply may take longer than the keep-alive timeout, and the timeout restarts after the reply", async (t) => {
-  const served = await serve(t, { keepAliveMs: 1 });
-  const waiting = await connected(served, "/direct/first");
-  waiting.socket.write(get("/direct/later"));
+  const served = await startServer(t, { keepAliveMs: 1 });
+  const waiting = await connectClient(served, "/direct/first");
+  waiting.socket.write(rawGet("/direct/later"));
   await until("the request waits", () => served.answer !== undefined);
-  await once((await connected(served, "/direct/idle")).socket, "end");
+  await once((await connectClient(served, "/direct/idle")).socket, "end");
   served.answer?.();
   await waiting.received("direct/direct/later.");
   await once(waiting.socket, "end");
 });
 
 test("a connection beyond the connection limit gets 503, and a new one is accepted once another closes", async (t) => {
-  const served = await serve(t, { connections: 1 });
-  const { socket } = await connected(served);
-  const refusal = await raw(served.port, get("/direct/12") + get("/other"));
+  const served = await startServer(t, { connections: 1 });
+  const { socket } = await connectClient(served);
+  const refusal = await sendRaw(served.port, rawGet("/direct/12") + rawGet("/other"));
   assert.deepEqual(refusal.match(/^HTTP\/1\.1 \d+/gm), ["HTTP/1.1 503"]);
   assert.deepEqual(served.log, ["node /first"]);
   socket.end();
   await until("the connection is closed", () => served.server.connections.open === 0);
-  await connected(served);
+  await connectClient(served);
 });
 
 for (const first of ["/first", "/direct/first"]) {
   test(`after a request for ${first}, a fast-path request with Connection: close is the last one that the connection executes`, async (t) => {
-    const served = await serve(t);
-    const { socket, text } = await connected(served, first);
-    socket.write(post("/direct/later", "", "Connection: close\r\n"));
+    const served = await startServer(t);
+    const { socket, text } = await connectClient(served, first);
+    socket.write(rawPost("/direct/later", "", "Connection: close\r\n"));
     await until("the request waits", () => served.answer !== undefined);
-    socket.write(get("/other"));
+    socket.write(rawGet("/other"));
     await new Promise((resolve) => setTimeout(resolve, 20));
     served.answer?.();
     await once(socket, "end");
@@ -350,11 +353,14 @@ for (const first of ["/first", "/direct/first"]) {
 
 test("a connection that only used the fast path is closed when the client closes it, on timeout, and when the server drains", async (t) => {
   const [served, impatient] = [
-    await serve(t, shortTimeouts),
-    await serve(t, { ...shortTimeouts, keepAliveMs: 1 }),
+    await startServer(t, shortTimeouts),
+    await startServer(t, { ...shortTimeouts, keepAliveMs: 1 }),
   ];
-  const silent = await connected(impatient, "/direct/silent");
-  const [ending, idle] = [await connected(served, "/direct/ending"), await connected(served, "/direct/idle")];
+  const silent = await connectClient(impatient, "/direct/silent");
+  const [ending, idle] = [
+    await connectClient(served, "/direct/ending"),
+    await connectClient(served, "/direct/idle"),
+  ];
   await Promise.all([once(ending.socket.end(), "end"), once(silent.socket, "end")]);
   assert.equal(idle.socket.readableEnded, false);
   served.server.drain();

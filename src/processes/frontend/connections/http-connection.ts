@@ -11,7 +11,7 @@ import { clientEndedEvent } from "../../../api/http/request/abandoned-request.ts
 import type { Peer } from "../../../api/http/request/caller.ts";
 import { httpLimits } from "../../../api/http/request/limits.ts";
 import type { ClientConnections, ConnectionSlot } from "./client-connections.ts";
-import { isPoll, type PollQueue } from "./poll-queue.ts";
+import { isWaitingRoomPoll, type PollQueue } from "./poll-queue.ts";
 import { type RequestHead, readRequestHead } from "./request-head.ts";
 import { createSocketStream } from "./socket-stream.ts";
 
@@ -47,7 +47,7 @@ export interface ConnectionHost {
 }
 
 /** The states of a connection, in order. A connection never returns to an earlier state. */
-type State =
+type ConnectionState =
   | { readonly kind: "open" }
   /** The last request is known. Requests behind it are not executed, because they would get no reply. */
   | { readonly kind: "closing" }
@@ -73,13 +73,13 @@ export class HttpConnection implements Peer {
   readonly #host: ConnectionHost;
   /** The stream that Node's server uses in place of the socket. It is created on first use. */
   #stream: Duplex | undefined;
-  #state: State = { kind: "open" };
+  #state: ConnectionState = { kind: "open" };
   /** The fast-path request that has not been answered yet. This may be a waiting-room poll that is still queued. */
   #directRequest: RequestHead | undefined;
   /** Whether the server has decided to close the connection after the pending fast-path reply. */
   #closesAfterDirectReply = false;
   /** The responses of Node's HTTP server that are not completely written yet, in request order. */
-  readonly #replies: ServerResponse[] = [];
+  readonly #pendingResponses: ServerResponse[] = [];
   /**
    * How many bytes of the current request have not arrived yet. Negative once this class no longer knows where requests
    * begin, which disables the fast path.
@@ -105,7 +105,7 @@ export class HttpConnection implements Peer {
     });
     // Like Node's server, wait a second longer than the advertised timeout, so that clients close first.
     socket.setTimeout(host.keepAliveMs + 1_000);
-    socket.on("data", (chunk: Buffer) => this.#received(chunk));
+    socket.on("data", (chunk: Buffer) => this.#handleData(chunk));
     socket.on("end", () => {
       this.#stream?.emit(clientEndedEvent);
       this.#finishIfAnswered();
@@ -133,7 +133,7 @@ export class HttpConnection implements Peer {
 
   /** Whether no request is in progress, and the operating system has taken all replies. */
   get isIdle(): boolean {
-    const isAnswered = this.#directRequest === undefined && this.#replies.length === 0;
+    const isAnswered = this.#directRequest === undefined && this.#pendingResponses.length === 0;
     return isAnswered && this.#isOpenBetweenRequests && this.#socket.writableLength === 0;
   }
 
@@ -144,7 +144,7 @@ export class HttpConnection implements Peer {
 
   /** Closes the connection after the newest request, if its reply can still include `Connection: close`. */
   closeAfterReply(): void {
-    const response = this.#replies.at(-1);
+    const response = this.#pendingResponses.at(-1);
     if (response === undefined || response.headersSent || this.#state.kind !== "open") return;
     response.setHeader("Connection", "close");
     this.#state = { kind: "closing" };
@@ -171,7 +171,7 @@ export class HttpConnection implements Peer {
     }
     this.#latestRequest = { request, startedMs: this.#headStartedMs ?? this.#host.now() };
     this.#headStartedMs = undefined;
-    this.#replies.push(response);
+    this.#pendingResponses.push(response);
     this.#updateIdleState();
     response.on("close", this.#onReplyClosed);
     answer(request, response);
@@ -208,7 +208,7 @@ export class HttpConnection implements Peer {
     return this.#state.kind === "open" && !isReceiving && !this.#stream?.readableLength;
   }
 
-  #received(chunk: Buffer): void {
+  #handleData(chunk: Buffer): void {
     if (this.#discardsInput) return;
     if (this.#directRequest !== undefined) {
       // Hold this request back. Node's server does not know of the pending fast-path reply, and would answer out of
@@ -222,13 +222,13 @@ export class HttpConnection implements Peer {
   }
 
   #passToServer(chunk: Buffer): void {
-    if (!(this.#stream ?? this.#attach()).push(chunk)) this.#socket.pause();
+    if (!(this.#stream ?? this.#attachToServer()).push(chunk)) this.#socket.pause();
   }
 
   #updateIdleState(): void {
     const { slot, connections } = this.#host;
     if (slot === undefined) return;
-    if (this.#directRequest === undefined && this.#replies.length === 0) connections.markIdle(slot);
+    if (this.#directRequest === undefined && this.#pendingResponses.length === 0) connections.markIdle(slot);
     else connections.markBusy(slot);
   }
 
@@ -244,13 +244,14 @@ export class HttpConnection implements Peer {
     if (!this.isIdle) return false;
     this.#directRequest = head;
     this.#updateIdleState();
-    if (isPoll(head)) this.#host.polls.add(() => this.#answer(head, chunk, this.#sendAfterSlice));
-    else this.#answer(head, chunk, this.#sendDirectly);
+    if (isWaitingRoomPoll(head))
+      this.#host.polls.add(() => this.#answerOrForward(head, chunk, this.#sendAfterPollSlice));
+    else this.#answerOrForward(head, chunk, this.#sendDirectly);
     return true;
   }
 
   /** Answers the request on the fast path if possible, and otherwise passes it to Node's server. */
-  #answer(head: RequestHead, chunk: Buffer, send: SendReply): void {
+  #answerOrForward(head: RequestHead, chunk: Buffer, send: SendReply): void {
     if (this.#socket.destroyed) return;
     const body = chunk.subarray(head.headBytes);
     if (this.#missingBytes === 0 && this.#host.answerDirectly?.(head, body, send, this)) return;
@@ -259,7 +260,7 @@ export class HttpConnection implements Peer {
     this.#passToServer(chunk);
   }
 
-  readonly #sendAfterSlice: SendReply = (head, body, encoding) =>
+  readonly #sendAfterPollSlice: SendReply = (head, body, encoding) =>
     this.#host.polls.reply(() => this.#sendDirectly(head, body, encoding));
 
   readonly #sendDirectly: SendReply = (head, body, encoding) => {
@@ -273,12 +274,12 @@ export class HttpConnection implements Peer {
       : `keep-alive\r\nKeep-Alive: timeout=${this.#host.keepAliveMs / 1_000}`;
     socket.write(`${head}${dateLine()}Connection: ${connection}\r\n\r\n${body}`, encoding);
     if (socket.isPaused()) socket.resume();
-    if (closesConnection) this.#end();
+    if (closesConnection) this.#endConnection();
     else this.#finishIfAnswered();
   };
 
-  #attach(): Duplex {
-    const stream = createSocketStream(this.#socket, this, () => this.#end());
+  #attachToServer(): Duplex {
+    const stream = createSocketStream(this.#socket, this, () => this.#endConnection());
     this.#stream = stream;
     // Node's server adds its listener later, so this one runs before the parser.
     stream.on("data", (chunk: Buffer) => this.#beforeParsing(chunk));
@@ -294,7 +295,7 @@ export class HttpConnection implements Peer {
   }
 
   readonly #onReplyClosed = (): void => {
-    this.#replies.shift();
+    this.#pendingResponses.shift();
     this.#updateIdleState();
     this.#finishIfAnswered();
   };
@@ -307,9 +308,14 @@ export class HttpConnection implements Peer {
   #finishIfAnswered(): void {
     const state = this.#state;
     if (state.kind !== "rejected" && !this.#socket.readableEnded) return;
-    if (state.kind === "ended" || this.#directRequest !== undefined || this.#replies[0]?.req.complete) return;
-    const stream = state.kind === "rejected" ? (this.#stream ?? this.#attach()) : this.#stream;
-    if (stream === undefined) this.#end();
+    if (
+      state.kind === "ended" ||
+      this.#directRequest !== undefined ||
+      this.#pendingResponses[0]?.req.complete
+    )
+      return;
+    const stream = state.kind === "rejected" ? (this.#stream ?? this.#attachToServer()) : this.#stream;
+    if (stream === undefined) this.#endConnection();
     else if (!stream.writable) return;
     else if (state.kind === "rejected") stream.end(state.reply);
     else if (stream.readableLength === 0) stream.push(null);
@@ -320,7 +326,7 @@ export class HttpConnection implements Peer {
    * that the client has not read. So in that case only the sending side is closed first, and the socket lingers (RFC
    * 9112, section 9.6).
    */
-  #end(): void {
+  #endConnection(): void {
     const socket = this.#socket;
     const lingers = this.#state.kind === "rejected" || this.#incompleteRequest !== undefined;
     this.#state = { kind: "ended" };

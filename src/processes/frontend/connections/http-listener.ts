@@ -8,7 +8,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { httpLimits } from "../../../api/http/request/limits.ts";
 import { type Problem, problem } from "../../../api/http/request/problem.ts";
-import { OperatingFailure, systemCode } from "../../../lib/failure.ts";
+import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
 import type { Address } from "../../../lib/net/address.ts";
 import type { ClientConnections, ConnectionSlot } from "./client-connections.ts";
 import { type AnswerDirectly, HttpConnection, type RequestHandler } from "./http-connection.ts";
@@ -186,7 +186,7 @@ async function listen(server: Server, { host, port }: Address): Promise<number> 
   server.listen({ host, port, exclusive: true, backlog: httpLimits.backlog }, resolve);
   await promise.catch((error: unknown) => {
     const why =
-      systemCode(error) === "EADDRINUSE"
+      systemErrorCode(error) === "EADDRINUSE"
         ? `port ${port} on ${host} is taken by another program; choose another with --port`
         : `cannot listen on ${host}:${port}`;
     throw new OperatingFailure("unavailable", why, { cause: error });

@@ -6,7 +6,7 @@
 import { cacheControl, jsonType } from "../../../api/http/request/http-context.ts";
 import { httpLimits } from "../../../api/http/request/limits.ts";
 import { malformed, type Problem, problem, renderProblem } from "../../../api/http/request/problem.ts";
-import { systemCode } from "../../../lib/failure.ts";
+import { systemErrorCode } from "../../../lib/failure.ts";
 
 /** Formats a problem as a raw HTTP response. `headers` contains additional, complete header lines. */
 function rawReply(refused: Problem, headers = ""): string {
@@ -31,7 +31,7 @@ export const timeoutReply = rawReply(
 /** Builds the reply for the error of Node's `clientError` event. */
 export function parserErrorReply(error: Error): string {
   return rawReply(
-    systemCode(error) === "HPE_HEADER_OVERFLOW"
+    systemErrorCode(error) === "HPE_HEADER_OVERFLOW"
       ? problem(
           "headers-too-large",
           `The request's URL and headers are larger than ${httpLimits.headerBytes} bytes in total. Shorten them.`,

@@ -21,13 +21,14 @@ const postponedTurnsMax = 32;
  * Once this fraction of the connection limit is queued here, the queue stops giving way to new connections, which then
  * wait in the kernel's accept queue.
  */
-const waitingShare = 1 / 4;
+const queuedShareMax = 1 / 4;
 
 /**
  * Whether this is a buyer's poll of a sale's waiting room, judged by the URL alone. CORS preflights to that URL count
  * too.
  */
-export const isPoll = ({ url }: RequestHead): boolean => url.endsWith("/queue") && url.includes("/sales/");
+export const isWaitingRoomPoll = ({ url }: RequestHead): boolean =>
+  url.endsWith("/queue") && url.includes("/sales/");
 
 type Task = () => void;
 
@@ -56,14 +57,14 @@ class TaskQueue {
 export class PollQueue {
   readonly #now: () => number;
   readonly #connections: ClientConnections;
-  readonly #waitingMax: number;
+  readonly #queuedMax: number;
   /**
    * The waiting-room polls that have not been answered yet. Each connection has at most one, which bounds the queue.
    */
   readonly #polls = new TaskQueue();
   readonly #handshakes = new TaskQueue();
   /** The socket writes collected during the running time slice, to be made when it ends. Undefined between slices. */
-  #writes: Task[] | undefined;
+  #deferredWrites: Task[] | undefined;
   /** When the next time slice was scheduled. Undefined while the queue is empty. */
   #scheduledMs: number | undefined;
   /** Whether a new connection was accepted in this turn of the event loop. */
@@ -73,7 +74,7 @@ export class PollQueue {
   constructor(now: () => number, connections: ClientConnections) {
     this.#now = now;
     this.#connections = connections;
-    this.#waitingMax = waitingShare * connections.max;
+    this.#queuedMax = queuedShareMax * connections.max;
   }
 
   noteAccepted(): void {
@@ -85,15 +86,15 @@ export class PollQueue {
     // If most connections are busy, answer a poll now. A connection with a queued poll cannot be evicted, and live
     // streams may occupy most of the others.
     if (this.#connections.areMostBusy) this.#polls.runOldest();
-    this.#schedule();
+    this.#scheduleSlice();
   }
 
   /** Queues a TLS handshake. Each time slice starts only one, because a handshake costs about as much as all polls in a slice. */
   addHandshake(begin: Task): void {
     this.#handshakes.add(begin);
-    if (this.#handshakes.size > this.#waitingMax || this.#connections.areMostBusy)
+    if (this.#handshakes.size > this.#queuedMax || this.#connections.areMostBusy)
       this.#handshakes.runOldest();
-    this.#schedule();
+    this.#scheduleSlice();
   }
 
   /**
@@ -101,15 +102,15 @@ export class PollQueue {
    * afterwards is faster than alternating.
    */
   reply(write: Task): void {
-    if (this.#writes === undefined) write();
-    else this.#writes.push(write);
+    if (this.#deferredWrites === undefined) write();
+    else this.#deferredWrites.push(write);
   }
 
-  get #waiting(): number {
+  get #queuedCount(): number {
     return this.#polls.size + this.#handshakes.size;
   }
 
-  #schedule(): void {
+  #scheduleSlice(): void {
     if (this.#scheduledMs !== undefined) return;
     this.#scheduledMs = this.#now();
     this.#connections.backlogSinceMs ??= this.#scheduledMs;
@@ -119,7 +120,7 @@ export class PollQueue {
   readonly #endTurn = (): void => {
     const hasAccepted = this.#hasAccepted;
     this.#hasAccepted = false;
-    if (hasAccepted && this.#postponedTurns++ < postponedTurnsMax && this.#waiting < this.#waitingMax) {
+    if (hasAccepted && this.#postponedTurns++ < postponedTurnsMax && this.#queuedCount < this.#queuedMax) {
       setImmediate(this.#endTurn);
       return;
     }
@@ -129,16 +130,16 @@ export class PollQueue {
     this.#runSlice(nowMs + Math.min(sliceMs.max, Math.max(minMs, waitedMs / 2)));
     this.#postponedTurns = 0;
     this.#scheduledMs = undefined;
-    if (hasAccepted || this.#waiting > 0) this.#schedule();
+    if (hasAccepted || this.#queuedCount > 0) this.#scheduleSlice();
     else this.#connections.backlogSinceMs = undefined;
   };
 
   #runSlice(untilMs: number): void {
     const writes: Task[] = [];
-    this.#writes = writes;
+    this.#deferredWrites = writes;
     do this.#polls.runOldest();
     while (this.#polls.size > 0 && this.#now() < untilMs);
-    this.#writes = undefined;
+    this.#deferredWrites = undefined;
     for (const write of writes) write();
     this.#handshakes.runOldest();
   }

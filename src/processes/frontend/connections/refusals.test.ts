@@ -5,11 +5,11 @@ import { connect } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { test } from "node:test";
 import { httpLimits } from "../../../api/http/request/limits.ts";
-import { raw, shareWorld, statusAndReason } from "../testing/fake-world.test-support.ts";
+import { sendRaw, shareWorld, statusAndReason } from "../testing/fake-world.test-support.ts";
 
 const world = shareWorld();
 
-const order = '{"name":"FishCo","quantity":1}';
+const orderBody = '{"name":"FishCo","quantity":1}';
 const postOptions = (
   body: string | Uint8Array<ArrayBuffer>,
   headers: Record<string, string> = {},
@@ -50,13 +50,13 @@ const badRequests: readonly (readonly [what: string, fate: string, path: string,
     "/orders",
     postOptions("{}", { "content-encoding": "gzip" }),
   ],
-  ["a query on an order", "400 malformed", "/orders?x=1", postOptions(order)],
-  ["a key with spaces", "400 malformed", "/orders", postOptions(order, { "idempotency-key": "a b" })],
+  ["a query on an order", "400 malformed", "/orders?x=1", postOptions(orderBody)],
+  ["a key with spaces", "400 malformed", "/orders", postOptions(orderBody, { "idempotency-key": "a b" })],
   [
     "a key that is too long",
     "400 malformed",
     "/orders",
-    postOptions(order, { "idempotency-key": "k".repeat(256) }),
+    postOptions(orderBody, { "idempotency-key": "k".repeat(256) }),
   ],
   ["a malformed item", "400 malformed", "/stocks", postOptions("{}")],
   ["an unknown item", "404 item-not-found", "/stocks/nix"],
@@ -109,7 +109,7 @@ test("the error for an unknown item quotes the item's name in full, even a long 
   assert.equal(answer.body.error?.message, `There is no item "${name}".`);
 });
 
-const rawOrderRequest = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${order.length}\r\n\r\n${order}`;
+const rawOrderRequest = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${orderBody.length}\r\n\r\n${orderBody}`;
 const rawLastRequest = "GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
 
 /** Sends these bytes, closes the sending side of the connection, and returns everything that the server replies. */
@@ -121,11 +121,11 @@ async function replyAfterHalfClose(bytes: string): Promise<string> {
   return answer;
 }
 
-const statusesOf = (answer: string): string =>
+const statusCodes = (answer: string): string =>
   Array.from(answer.matchAll(/HTTP\/1.1 (\d{3}) /g), ([, status]) => status).join(" ");
 
 /** Requests that end their connection, most of them because Node's parser rejects them. */
-const rejected: readonly (readonly [what: string, request: string, fate: string])[] = [
+const connectionEndingRequests: readonly (readonly [what: string, request: string, fate: string])[] = [
   ["what is not HTTP", "nonsense\r\n\r\n", "400 malformed"],
   ["a large head", `GET / HTTP/1.1\r\nHost: a\r\nX: ${"x".repeat(20_000)}\r\n\r\n`, "431 headers-too-large"],
   [
@@ -141,34 +141,34 @@ const rejected: readonly (readonly [what: string, request: string, fate: string]
   ],
   ["a request without a Host", "GET /stocks/FishCo HTTP/1.1\r\n\r\n", "400 malformed"],
 ];
-for (const [what, request, fate] of rejected) {
+for (const [what, request, fate] of connectionEndingRequests) {
   test(`${what} is refused with a JSON error, after the replies to the orders pipelined before it`, async () => {
     const [status, reason] = fate.split(" ");
     const before = world.market.orders.length;
-    const answer = await raw(world.port, rawOrderRequest + rawOrderRequest + request);
-    assert.equal(statusesOf(answer), `200 200 ${status}`);
+    const answer = await sendRaw(world.port, rawOrderRequest + rawOrderRequest + request);
+    assert.equal(statusCodes(answer), `200 200 ${status}`);
     assert.equal(world.market.orders.length, before + 2);
     const refusal = answer.slice(answer.lastIndexOf(`HTTP/1.1 ${status}`));
     assert.match(refusal, /\r\ncache-control: no-store\r\n/i);
     assert.match(refusal, new RegExp(`{"error":{"code":${status},"reason":"${reason}","message":".*"}}\n$`));
     if (status === "405") assert.match(refusal, /\r\nAllow: DELETE, GET, HEAD, PATCH, POST\r\n/);
-    assert.equal(statusesOf(await replyAfterHalfClose(rawOrderRequest + request)), `200 ${status}`);
+    assert.equal(statusCodes(await replyAfterHalfClose(rawOrderRequest + request)), `200 ${status}`);
   });
 }
 
 test("an unsupported Expect header or a missing content type is refused, and the connection stays open", async () => {
   const expecting = rawOrderRequest.replace("\r\n", "\r\nExpect: the-impossible\r\n");
   const untyped = rawOrderRequest.replace("Content-Type: application/json\r\n", "");
-  const answer = await raw(world.port, expecting + untyped + rawLastRequest);
-  assert.equal(statusesOf(answer), "417 415 200");
+  const answer = await sendRaw(world.port, expecting + untyped + rawLastRequest);
+  assert.equal(statusCodes(answer), "417 415 200");
   assert.match(answer, /{"error":{"code":417,"reason":"expectation-failed"/);
 });
 
 test("an HTTP/1.0 client gets its reply, and so does a client that half-closes after sending orders", async () => {
-  assert.match(await raw(world.port, "GET /stocks/FishCo HTTP/1.0\r\n\r\n"), /^HTTP\/1.1 200 /);
-  assert.equal(statusesOf(await replyAfterHalfClose(rawOrderRequest + rawOrderRequest)), "200 200");
+  assert.match(await sendRaw(world.port, "GET /stocks/FishCo HTTP/1.0\r\n\r\n"), /^HTTP\/1.1 200 /);
+  assert.equal(statusCodes(await replyAfterHalfClose(rawOrderRequest + rawOrderRequest)), "200 200");
   assert.equal(
-    statusesOf(await replyAfterHalfClose(`${rawOrderRequest}${rawOrderRequest}GET /sto`)),
+    statusCodes(await replyAfterHalfClose(`${rawOrderRequest}${rawOrderRequest}GET /sto`)),
     "200 200 400",
   );
 });
@@ -186,7 +186,7 @@ for (const [what, head, status] of [
     socket.on("data", (chunk) => (answer += chunk));
     socket.write(`${rawOrderRequest}${head}\r\nContent-Length: ${40 * piece.length}\r\n\r\n`);
     await once(socket, "end");
-    assert.equal(statusesOf(answer), `200 ${status}`);
+    assert.equal(statusCodes(answer), `200 ${status}`);
     // Send the body now. This throws if the server has reset the connection.
     await pipeline(Array(40).fill(piece), socket);
   });

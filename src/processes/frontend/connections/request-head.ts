@@ -73,7 +73,7 @@ const parseCacheEntriesMax = 1_000;
 const recentHeads = new ParseCache<RequestHead>();
 const recentFields = new ParseCache<HeaderFields>();
 
-function readFields(text: string): HeaderFields | undefined {
+function parseHeaderFields(text: string): HeaderFields | undefined {
   if (!fieldLinesPattern.test(text)) return undefined;
   const rawHeaders: string[] = [];
   let bodyBytes: number | undefined;
@@ -125,17 +125,17 @@ export function readRequestHead(chunk: Buffer): RequestHead | undefined {
   const end = text.indexOf("\r\n\r\n");
   if (end === -1) return undefined;
   // On a cache miss, decode the head anew: caching a slice of `text` would keep the request body in memory too.
-  return recentHeads.get(text.slice(0, end)) ?? readHead(chunk.toString("latin1", 0, end));
+  return recentHeads.get(text.slice(0, end)) ?? parseHeadText(chunk.toString("latin1", 0, end));
 }
 
-function readHead(text: string): RequestHead | undefined {
+function parseHeadText(text: string): RequestHead | undefined {
   const lineEnd = text.indexOf("\r\n");
   // A request without headers lacks the required Host header.
   if (lineEnd === -1) return undefined;
   const [, method = "", url = ""] = requestLinePattern.exec(text.slice(0, lineEnd)) ?? [];
   if (method === "" || method === "CONNECT") return undefined;
   const sent = text.slice(lineEnd + 2);
-  const fields = recentFields.get(sent) ?? readFields(sent);
+  const fields = recentFields.get(sent) ?? parseHeaderFields(sent);
   if (fields === undefined) return undefined;
   // Copy the fields one by one, which is faster than spread syntax. This code runs for every request with an
   // idempotency key, since those are never cached.

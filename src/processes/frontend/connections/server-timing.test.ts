@@ -6,7 +6,7 @@ import { shareWorld, until } from "../testing/fake-world.test-support.ts";
 const world = shareWorld({ catalogs: 1, token: "sesame" });
 
 /** Parses `Server-Timing` into the milliseconds spent in each tier: front-end, catalog and order replica. */
-function tiers(headers: Headers): Readonly<Record<string, number>> {
+function parseServerTiming(headers: Headers): Readonly<Record<string, number>> {
   const timing = headers.get("server-timing") ?? "";
   assert.match(timing, /^\w+;dur=[\d.]+(, \w+;dur=[\d.]+)*$/);
   return Object.fromEntries(
@@ -14,7 +14,7 @@ function tiers(headers: Headers): Readonly<Record<string, number>> {
   );
 }
 
-const calls: readonly (readonly [path: string, status: number, tiers: string])[] = [
+const sampleRequests: readonly (readonly [path: string, status: number, tiers: string])[] = [
   ["/stocks/FishCo", 200, "frontend order catalog"],
   ["/stocks", 200, "frontend order catalog"],
   ["/stocks/FishCo?consistency=stale", 200, "frontend catalog"],
@@ -28,11 +28,11 @@ const calls: readonly (readonly [path: string, status: number, tiers: string])[]
 ];
 
 test("Server-Timing names the kinds of process that handled a request, and reports no more time than the request took", async () => {
-  for (const [path, status, expected] of calls) {
+  for (const [path, status, expected] of sampleRequests) {
     const startedMs = performance.now();
     const reply = await world.get(path);
     const tookMs = performance.now() - startedMs;
-    const spent = tiers(reply.headers);
+    const spent = parseServerTiming(reply.headers);
     assert.deepEqual([reply.status, Object.keys(spent).join(" ")], [status, expected], path);
     const totalMs = Object.values(spent).reduce((sum, ms) => sum + ms, 0);
     assert.ok(totalMs <= tookMs, `${totalMs} ms of ${tookMs}`);
@@ -49,6 +49,6 @@ test("Server-Timing counts the time that an order waits for a leader under `orde
   const waitMs = 100;
   await new Promise((resolve) => setTimeout(resolve, waitMs));
   replica?.lead(2, 1, true);
-  const { frontend = 0, order = 0 } = tiers((await placing).headers);
+  const { frontend = 0, order = 0 } = parseServerTiming((await placing).headers);
   assert.ok(order > frontend && order > waitMs / 2, `frontend ${frontend} ms, order ${order} ms`);
 });

@@ -8,12 +8,12 @@ import { connect as connectTls, type TLSSocket } from "node:tls";
 import { makeCertificate, skipWithoutOpenssl as skip } from "../../../lib/certificate.test-support.ts";
 import type { Certificate } from "../../../protocol/process.ts";
 import { until } from "../testing/fake-world.test-support.ts";
-import { listenerFor } from "../testing/listener.test-support.ts";
+import { openTestListener } from "../testing/listener.test-support.ts";
 
 const host = "127.0.0.1";
 const servername = "shop.example";
-const get = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
-const closed = (socket: Socket): Promise<unknown> =>
+const rawGet = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
+const whenClosed = (socket: Socket): Promise<unknown> =>
   new Promise((resolve) =>
     socket
       .on("error", () => undefined)
@@ -27,9 +27,9 @@ function newCertificate(t: TestContext): Certificate {
 }
 
 /** Starts a listener whose replies name the handler that answered, and the client's address. */
-async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2]) {
+async function startTlsListener(t: TestContext, limits?: Parameters<typeof openTestListener>[2]) {
   const current = { certificate: newCertificate(t) };
-  const listener = await listenerFor(
+  const listener = await openTestListener(
     t,
     {
       // The clock stands still, so no connection counts as idle for long.
@@ -60,49 +60,49 @@ async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2])
   return { ...listener, current, secured, opened };
 }
 
-async function bodyOf(client: Socket, url: string): Promise<string | undefined> {
-  client.write(get(url));
+async function fetchBody(client: Socket, url: string): Promise<string | undefined> {
+  client.write(rawGet(url));
   return String(await once(client, "data")).split("\r\n\r\n")[1];
 }
 
 test("over TLS, both the fast path and Node's HTTP server answer requests and see the client's address", {
   skip,
 }, async (t) => {
-  const { secured, opened } = await serve(t);
+  const { secured, opened } = await startTlsListener(t);
   const client = await secured();
   assert.equal(client.alpnProtocol, "http/1.1");
   for (const path of ["direct", "node", "direct"])
-    assert.equal(await bodyOf(client, `/${path}`), `${path} ${host}`);
-  assert.match(await text(client.end(get("/node"))), /node 127\.0\.0\.1$/, "also after the client's end");
+    assert.equal(await fetchBody(client, `/${path}`), `${path} ${host}`);
+  assert.match(await text(client.end(rawGet("/node"))), /node 127\.0\.0\.1$/, "also after the client's end");
   await opened(0);
 });
 
 test("after a certificate change, new connections use the new certificate and open ones keep working", {
   skip,
 }, async (t) => {
-  const { secured, current } = await serve(t);
+  const { secured, current } = await startTlsListener(t);
   const early = await secured();
   current.certificate = newCertificate(t);
   const late = await secured();
   assert.notEqual(late.getPeerCertificate().fingerprint256, early.getPeerCertificate().fingerprint256);
-  for (const client of [early, late]) assert.equal(await bodyOf(client, "/direct"), `direct ${host}`);
+  for (const client of [early, late]) assert.equal(await fetchBody(client, "/direct"), `direct ${host}`);
 });
 
 test("a TLS handshake times out even if its bytes keep trickling in", { skip }, async (t) => {
-  const { port, secured, opened } = await serve(t, { handshakeTimeoutMs: 1_000 });
+  const { port, secured, opened } = await startTlsListener(t, { handshakeTimeoutMs: 1_000 });
   const finished = await secured();
   const [silent, slow] = [connect(port, host), connect(port, host)];
   // Send the header of a TLS handshake record that announces 16,000 bytes.
   slow.write(Uint8Array.of(0x16, 3, 1, 0x3e, 0x80));
   const dripping = setInterval(() => slow.write("a"), 50);
   t.after(() => clearInterval(dripping));
-  await Promise.all([closed(silent), closed(slow)]);
+  await Promise.all([whenClosed(silent), whenClosed(slow)]);
   await opened(1);
-  assert.equal(await bodyOf(finished, "/direct"), `direct ${host}`);
+  assert.equal(await fetchBody(finished, "/direct"), `direct ${host}`);
 });
 
 test("an unfinished TLS handshake counts towards the connection limit", { skip }, async (t) => {
-  const { port, secured, opened, connections } = await serve(t, {
+  const { port, secured, opened, connections } = await startTlsListener(t, {
     connections: 1,
     handshakeTimeoutMs: 600_000,
   });
@@ -112,32 +112,35 @@ test("an unfinished TLS handshake counts towards the connection limit", { skip }
   assert.equal(connections.refusals, 1);
   silent.end();
   await opened(0);
-  assert.equal(await bodyOf(await secured(), "/direct"), `direct ${host}`);
+  assert.equal(await fetchBody(await secured(), "/direct"), `direct ${host}`);
 });
 
 test("at the connection limit, unfinished handshakes and idle connections are evicted", {
   skip,
 }, async (t) => {
-  const { port, secured, opened } = await serve(t, { connections: 2, handshakeTimeoutMs: 600_000 });
-  const silent = closed(connect(port, host));
+  const { port, secured, opened } = await startTlsListener(t, {
+    connections: 2,
+    handshakeTimeoutMs: 600_000,
+  });
+  const silent = whenClosed(connect(port, host));
   await opened(1);
   const idle = await secured();
-  await bodyOf(idle, "/node");
-  for (const evicted of [silent, closed(idle)]) {
-    assert.equal(await bodyOf(await secured(), "/direct"), `direct ${host}`);
+  await fetchBody(idle, "/node");
+  for (const evicted of [silent, whenClosed(idle)]) {
+    assert.equal(await fetchBody(await secured(), "/direct"), `direct ${host}`);
     await evicted;
   }
 });
 
 /** Only Linux has further loopback addresses without configuration. */
-const onLinux = { skip: skip || (process.platform !== "linux" && "needs Linux") };
+const linuxOnly = { skip: skip || (process.platform !== "linux" && "needs Linux") };
 
 test(
   "a TLS handshake from an address that has had a protected connection overtakes the queued handshakes of other clients",
-  onLinux,
+  linuxOnly,
   async (t) => {
-    const { port, secured } = await serve(t);
-    await bodyOf(await secured(), "/protect");
+    const { port, secured } = await startTlsListener(t);
+    await fetchBody(await secured(), "/protect");
     let finished = 0;
     const crowd = Array.from({ length: 40 }, () =>
       secured(connect({ port, host, localAddress: "127.0.0.2" })).then(() => finished++),
@@ -151,12 +154,12 @@ test(
 test("clients that disconnect before their TLS handshake no longer count as open connections", {
   skip,
 }, async (t) => {
-  const { port, secured, opened } = await serve(t, { handshakeTimeoutMs: 600_000 });
+  const { port, secured, opened } = await startTlsListener(t, { handshakeTimeoutMs: 600_000 });
   for (let i = 0; i < 30; i++) {
     const socket = connect(port, host, () =>
       i % 3 === 0 ? socket.resetAndDestroy() : socket.end(i % 3 === 1 ? "" : "\x16\x03"),
     );
-    void closed(socket);
+    void whenClosed(socket);
   }
   await secured();
   await opened(1);
@@ -165,21 +168,21 @@ test("clients that disconnect before their TLS handshake no longer count as open
 test("sending plain HTTP closes a TLS connection, both before and after the handshake", {
   skip,
 }, async (t) => {
-  const { port, secured, opened } = await serve(t, {
+  const { port, secured, opened } = await startTlsListener(t, {
     handshakeTimeoutMs: 600_000,
     headersTimeoutMs: 600_000,
   });
   const [before, after] = [connect(port, host), connect(port, host)];
   const client = await secured(after);
-  await bodyOf(client, "/direct");
-  for (const socket of [before, after]) socket.write(get("/direct"));
-  await Promise.all([closed(before), closed(client)]);
+  await fetchBody(client, "/direct");
+  for (const socket of [before, after]) socket.write(rawGet("/direct"));
+  await Promise.all([whenClosed(before), whenClosed(client)]);
   await opened(0);
 });
 
 test("closing the listener aborts pending handshakes", { skip }, async (t) => {
-  const { port, opened, drain, close } = await serve(t, { handshakeTimeoutMs: 600_000 });
-  const ended = closed(connect(port, host));
+  const { port, opened, drain, close } = await startTlsListener(t, { handshakeTimeoutMs: 600_000 });
+  const ended = whenClosed(connect(port, host));
   await opened(1);
   drain();
   await Promise.all([close(), ended]);

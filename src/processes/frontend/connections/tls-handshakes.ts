@@ -15,7 +15,7 @@ export interface TlsOptions {
  * Returns a key that identifies a TCP connection. Node documents no other way to match a TLS socket with its underlying
  * socket.
  */
-const endpointsOf = ({ remoteAddress, remotePort, localAddress, localPort }: Socket): string =>
+const connectionKey = ({ remoteAddress, remotePort, localAddress, localPort }: Socket): string =>
   `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
 
 export class TlsHandshakes {
@@ -32,7 +32,7 @@ export class TlsHandshakes {
     const handshakeTimeout = httpLimits.handshakeTimeoutMs;
     this.#server = createServer({ handshakeTimeout, ALPNProtocols: ["http/1.1", "http/1.0"] });
     this.#server.on("secureConnection", (socket) => {
-      const onSecured = this.#onSecured.get(endpointsOf(socket));
+      const onSecured = this.#onSecured.get(connectionKey(socket));
       // A connection that was reset has no remote address.
       if (onSecured === undefined || socket.remoteAddress === undefined) socket.destroy();
       else onSecured(socket);
@@ -53,16 +53,16 @@ export class TlsHandshakes {
     // A client that closes its sending side cannot finish the handshake.
     socket.allowHalfOpen = false;
     this.#sockets.add(socket);
-    const endpoints = endpointsOf(socket);
+    const endpoints = connectionKey(socket);
     this.#onSecured.set(endpoints, onSecured);
     socket.once("close", () => {
       this.#sockets.delete(socket);
       if (this.#onSecured.get(endpoints) === onSecured) this.#onSecured.delete(endpoints);
     });
-    return () => this.#begin(socket);
+    return () => this.#startHandshake(socket);
   }
 
-  #begin(socket: Socket): void {
+  #startHandshake(socket: Socket): void {
     if (!socket.writable) return;
     const certificate = this.#options.certificate();
     if (certificate !== this.#certificate) this.#server.setSecureContext(certificate);

@@ -18,8 +18,8 @@ import {
   whenDrained,
 } from "../../../api/http/request/http-context.ts";
 import { exportLimits, httpLimits } from "../../../api/http/request/limits.ts";
-import { countDuration } from "../../../api/http/request/metrics.ts";
-import { readTimedOut, tooManyLists, unsupported } from "../../../api/http/request/problem.ts";
+import { recordReplyDuration } from "../../../api/http/request/metrics.ts";
+import { readTimedOut, rulesVersionProblem, tooManyLists } from "../../../api/http/request/problem.ts";
 import { isDisconnected } from "../../../api/http/request/unread-replies.ts";
 import type { Exporter } from "../../../api/http/route-context.ts";
 import type { ChangeContext } from "../../../api/http/writes/change-context.ts";
@@ -28,7 +28,7 @@ export class Exports implements Exporter {
   readonly #context: ChangeContext;
   readonly #services: ReadServices;
   readonly #market: string;
-  #running = 0;
+  #runningExports = 0;
 
   constructor(context: ChangeContext, services: ReadServices, market: string) {
     this.#context = context;
@@ -38,11 +38,11 @@ export class Exports implements Exporter {
 
   send<Options>(http: NodeHttpContext, table: ExportTable<Options>, options: Options & ExportOptions): void {
     const refused =
-      unsupported(this.#context.replicas.rules, 4, "exports") ??
-      (this.#running >= exportLimits.concurrent ? tooManyLists : undefined);
+      rulesVersionProblem(this.#context.replicas.rules, 4, "exports") ??
+      (this.#runningExports >= exportLimits.concurrent ? tooManyLists : undefined);
     if (refused !== undefined) return respondProblem(http, refused);
-    this.#running++;
-    void this.#send(table, http, options).finally(() => this.#running--);
+    this.#runningExports++;
+    void this.#send(table, http, options).finally(() => this.#runningExports--);
     return undefined;
   }
 
@@ -98,7 +98,7 @@ async function sendParts(
   if (isDisconnected(http)) return;
   if (!response.headersSent) response.writeHead(200, headers);
   response.end();
-  countDuration(metrics, route, http.now() - startedMs);
+  recordReplyDuration(metrics, route, http.now() - startedMs);
 }
 
 async function sendWithLength(

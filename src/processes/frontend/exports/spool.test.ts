@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { after, test } from "node:test";
-import { raw, until, worldFor } from "../testing/fake-world.test-support.ts";
+import { sendRaw, until, worldFor } from "../testing/fake-world.test-support.ts";
 import { spool } from "./spool.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bazaar-spool-"));
@@ -16,7 +16,7 @@ after(() => rmSync(directory, { recursive: true }));
 
 const skip = !existsSync("/proc/self/fd") && "only Linux lists open files";
 
-function openFiles(): number {
+function countOpenSpoolFiles(): number {
   return readdirSync("/proc/self/fd").filter((number) => {
     try {
       return readlinkSync(`/proc/self/fd/${number}`).startsWith(directory);
@@ -26,7 +26,7 @@ function openFiles(): number {
   }).length;
 }
 
-const request = (path: string): string => `GET ${path} HTTP/1.0\r\n\r\n`;
+const rawHttp10Get = (path: string): string => `GET ${path} HTTP/1.0\r\n\r\n`;
 
 test("over HTTP/1.0 every export has a Content-Length, and the same content as over HTTP/1.1", async (t) => {
   const world = await worldFor(t);
@@ -38,7 +38,7 @@ test("over HTTP/1.0 every export has a Content-Length, and the same content as o
   for (const path of [...paths, "/changes?format=jsonl&since=2099-01-01T00:00:00Z"]) {
     const chunked = await fetch(world.url + path);
     const content = Buffer.from(await chunked.arrayBuffer());
-    const [head = "", ...body] = (await raw(world.port, request(path))).split("\r\n\r\n");
+    const [head = "", ...body] = (await sendRaw(world.port, rawHttp10Get(path))).split("\r\n\r\n");
     assert.match(head, /^HTTP\/1\.1 200 /);
     const lines = head.split("\r\n");
     assert.ok(lines.includes(`content-length: ${content.length}`), head);
@@ -51,7 +51,7 @@ test("an export over HTTP/1.0 that fails midway returns an error instead of a tr
   const world = await worldFor(t);
   for (const replica of world.replicas) replica.holdsLists = true;
   assert.match(
-    await raw(world.port, request("/orders?format=csv")),
+    await sendRaw(world.port, rawHttp10Get("/orders?format=csv")),
     /^HTTP\/1\.1 503 .*"reason":"unavailable"/s,
   );
 });
@@ -60,7 +60,7 @@ test("if an export's temporary file cannot be written, the error names the cause
   const world = await worldFor(t);
   process.env.TMPDIR = join(directory, "missing");
   t.after(() => Object.assign(process.env, { TMPDIR: directory }));
-  const reply = await raw(world.port, request("/stocks?format=csv"));
+  const reply = await sendRaw(world.port, rawHttp10Get("/stocks?format=csv"));
   assert.match(reply, /^HTTP\/1\.1 503 .*\(ENOENT\).*TMPDIR.*proxy_http_version 1\.1/s);
 });
 
@@ -69,13 +69,13 @@ test("an export's temporary file is unlinked at once, and closed after it is rea
 }, async () => {
   const fitting = await spool(Readable.from(["ä", "bc"]), 4);
   assert.ok("bytes" in fitting);
-  assert.deepEqual([fitting.bytes, openFiles(), readdirSync(directory)], [4, 1, []]);
+  assert.deepEqual([fitting.bytes, countOpenSpoolFiles(), readdirSync(directory)], [4, 1, []]);
   assert.equal(await text(fitting.content), "äbc");
-  await until("the file to be closed", () => openFiles() === 0);
+  await until("the file to be closed", () => countOpenSpoolFiles() === 0);
 
   const long = await spool(Readable.from(["ä", "bcd"]), 4);
   assert.ok("status" in long);
-  assert.deepEqual([long.status, openFiles()], [422, 0]);
+  assert.deepEqual([long.status, countOpenSpoolFiles()], [422, 0]);
   assert.match(long.message, /limit of 4 bytes.*since and until/);
 
   async function* failing(): AsyncGenerator<string> {
@@ -83,7 +83,7 @@ test("an export's temporary file is unlinked at once, and closed after it is rea
     assert.fail("the source");
   }
   await assert.rejects(spool(failing()), /the source/);
-  assert.equal(openFiles(), 0);
+  assert.equal(countOpenSpoolFiles(), 0);
 });
 
 test("an export's temporary file is closed when the client disconnects", { skip }, async (t) => {
@@ -92,10 +92,10 @@ test("an export's temporary file is closed when the client disconnects", { skip 
   assert.ok(replica !== undefined);
   replica.holdsLists = true;
   const socket = connect(world.port, "127.0.0.1");
-  socket.write(request("/orders?format=csv"));
+  socket.write(rawHttp10Get("/orders?format=csv"));
   await until("the export to begin", () => replica.heldLists > 0);
-  assert.equal(openFiles(), 1);
+  assert.equal(countOpenSpoolFiles(), 1);
   await once(socket.resetAndDestroy(), "close");
   replica.releaseLists();
-  await until("the file to be closed", () => openFiles() === 0);
+  await until("the file to be closed", () => countOpenSpoolFiles() === 0);
 });

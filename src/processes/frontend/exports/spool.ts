@@ -8,14 +8,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { type Problem, problem } from "../../../api/http/request/problem.ts";
-import { systemCode } from "../../../lib/failure.ts";
+import { systemErrorCode } from "../../../lib/failure.ts";
 
 /** The maximum size of one temporary export file. A front-end has at most `exportLimits.concurrent` such files. */
 const fileBytesMax = 1024 ** 3;
 
 const useHttp11Advice = "use HTTP/1.1, which needs no such file (in nginx: proxy_http_version 1.1)";
 
-export interface Spooled {
+export interface SpooledExport {
   readonly bytes: number;
   /** A stream of the file's content. The file is closed when the stream ends or is destroyed. */
   readonly content: Readable;
@@ -28,17 +28,17 @@ export interface Spooled {
 export async function spool(
   texts: AsyncIterable<string>,
   bytesMax: number = fileBytesMax,
-): Promise<Spooled | Problem> {
+): Promise<SpooledExport | Problem> {
   const path = join(tmpdir(), `bazaar-export-${randomUUID()}`);
   let file: FileHandle | undefined;
-  let spooled: Spooled | undefined;
+  let spooled: SpooledExport | undefined;
   try {
     file = await open(path, "wx+", 0o600);
     await unlink(path);
     let bytes = 0;
     for await (const text of texts) {
       bytes += Buffer.byteLength(text);
-      if (bytes > bytesMax) return tooLong(bytesMax);
+      if (bytes > bytesMax) return exportTooLargeProblem(bytesMax);
       await file.appendFile(text);
     }
     spooled = { bytes, content: file.createReadStream({ start: 0 }) };
@@ -47,14 +47,14 @@ export async function spool(
     if (!(error instanceof Error && "syscall" in error)) throw error;
     return problem(
       "unavailable",
-      `Over HTTP/1.0 an export is first written to a temporary file, and that failed (${systemCode(error)}). Give the market a writable TMPDIR with more free space, or ${useHttp11Advice}.`,
+      `Over HTTP/1.0 an export is first written to a temporary file, and that failed (${systemErrorCode(error)}). Give the market a writable TMPDIR with more free space, or ${useHttp11Advice}.`,
     );
   } finally {
     if (spooled === undefined) await file?.close();
   }
 }
 
-function tooLong(bytesMax: number): Problem {
+function exportTooLargeProblem(bytesMax: number): Problem {
   return problem(
     { reason: "out-of-range", status: 422 },
     `Over HTTP/1.0 an export is first written to a temporary file, and this export exceeds the limit of ${bytesMax} bytes. Export a shorter period with since and until, or ${useHttp11Advice}.`,

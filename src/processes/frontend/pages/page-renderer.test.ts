@@ -21,7 +21,7 @@ const order = (number: number): OrderState => ({
   cancellation: undefined,
 });
 
-function rowsOf(numbers: readonly number[]): Uint8Array {
+function encodeOrderRows(numbers: readonly number[]): Uint8Array {
   const rows = new ByteWriter();
   rows.varint(numbers.length);
   for (const number of numbers) orderStateRow.write(rows, order(number));
@@ -43,7 +43,7 @@ for (const { length, threads } of [
       return page && JSON.parse(Buffer.from(page).toString());
     };
     const numbers = Array.from({ length }, (_, i) => length - i);
-    const rows = rowsOf(numbers);
+    const rows = encodeOrderRows(numbers);
     const [whole, damaged, first] = await Promise.all([
       render(rows, length),
       render(rows.subarray(0, rows.length - 1), length),

@@ -29,7 +29,7 @@ export class PageRenderer implements ListRenderer {
   #inlineBytesLeft = inlineBytesMax;
   #thread: Worker | undefined;
   /** The callbacks of pending renders, in the order in which their pages were sent to the thread. */
-  #waiting: ((page: RenderedPage) => void)[] = [];
+  #pendingRenders: ((page: RenderedPage) => void)[] = [];
 
   constructor({ currency, digits }: CurrencyFormat) {
     this.#format = { currency, digits };
@@ -42,29 +42,29 @@ export class PageRenderer implements ListRenderer {
       this.#inlineBytesLeft -= page.rows.length;
       return Promise.resolve(renderPage(this.#renderer, page));
     }
-    this.#thread ??= this.#start();
+    this.#thread ??= this.#startThread();
     const thread = this.#thread;
     // The rows are part of a larger network buffer, so only a copy can be transferred.
     const rows = new Uint8Array(page.rows);
     return new Promise((resolve) => {
-      this.#waiting.push(resolve);
+      this.#pendingRenders.push(resolve);
       thread.postMessage({ ...page, rows }, [rows.buffer]);
     });
   }
 
-  #start(): Worker {
+  #startThread(): Worker {
     const thread = startThread(threadModule, this.#format, threadLimits);
-    thread.on("message", (page: RenderedPage) => this.#waiting.shift()?.(page));
+    thread.on("message", (page: RenderedPage) => this.#pendingRenders.shift()?.(page));
     // If the thread fails or exits, the next call of `render` starts a new one.
-    thread.on("error", () => this.#end(thread));
-    thread.on("exit", () => this.#end(thread));
+    thread.on("error", () => this.#onThreadEnded(thread));
+    thread.on("exit", () => this.#onThreadEnded(thread));
     return thread;
   }
 
-  #end(thread: Worker): void {
+  #onThreadEnded(thread: Worker): void {
     if (this.#thread !== thread) return;
     this.#thread = undefined;
-    for (const resolve of this.#waiting.splice(0)) resolve(undefined);
+    for (const resolve of this.#pendingRenders.splice(0)) resolve(undefined);
   }
 
   async close(): Promise<void> {

@@ -8,7 +8,7 @@ import type { AnswerFromCache } from "../../../api/dialects/dialect-handler.ts";
 import { renderItemPage } from "../../../api/http/pages/render-item-page.ts";
 import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import type { Gate, Peer, RequestHead } from "../../../api/http/request/caller.ts";
-import { allowStaff, audienceOf, visitors } from "../../../api/http/request/caller.ts";
+import { allowStaff, allowVisitors, callerAudience } from "../../../api/http/request/caller.ts";
 import { cacheControl, jsonType } from "../../../api/http/request/http-context.ts";
 import type { Metrics } from "../../../api/http/request/metrics.ts";
 import { present } from "../../../lib/assert.ts";
@@ -16,11 +16,11 @@ import type { Renderer } from "../../../market/changes/renderer.ts";
 import { isHidden } from "../../../market/items/item-table.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
 import {
+  type CachedUrlsFunction,
   type CacheKey,
   type CacheSlot,
   productPagePrefix,
   publicPagePrefix,
-  type UrlsOf,
 } from "../cache/reply-cache.ts";
 
 /** A complete reply, except for its `Server-Timing` value and the headers that Node adds. */
@@ -72,7 +72,7 @@ function pageQuery(key: string): string {
 }
 
 /** Returns a function that lists the URLs of a cached item or page, in the spellings that most clients use. */
-export function cachedUrls(resource: string): UrlsOf {
+export function cachedUrls(resource: string): CachedUrlsFunction {
   return (key: CacheKey, { rows }: ItemReadResult) => {
     const prefix = typeof key === "string" && key.startsWith(publicPagePrefix) ? publicPagePrefix : "";
     const endings =
@@ -161,9 +161,9 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     if (!leased.use(startedMs)) return undefined;
     // The access check counts against the caller's rate limit. So a rate-limited caller is admitted here only on a
     // cache hit, and is not counted twice on a miss.
-    const caller = gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : allowStaff);
+    const caller = gate.pass(request, peer, isUsable(visible) || gate.isOpen ? allowVisitors : allowStaff);
     if (caller === undefined) return undefined;
-    const audience = audienceOf(caller);
+    const audience = callerAudience(caller);
     const slot = audience === "staff" ? full : visible;
     if (!isUsable(slot)) return undefined;
     const audienceRenderer = renderer.for(audience);

@@ -28,7 +28,7 @@ import { isPublicCaller } from "../../../api/http/request/caller.ts";
 import { readDeadlineMs, serverTiming, type TierTimes } from "../../../api/http/request/http-context.ts";
 import { listLimits } from "../../../api/http/request/limits.ts";
 import type { ItemReader } from "../../../api/http/route-context.ts";
-import type { OnAnswer, ReadResult, Recipient } from "../../../api/http/services/replica-client.ts";
+import type { QueryCallback, ReadResult, Recipient } from "../../../api/http/services/replica-client.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import { pacingLimits } from "../../../lib/pacing.ts";
 import type { Position } from "../../../lib/units.ts";
@@ -65,12 +65,12 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   readonly #services: ItemServices;
   readonly #tracer: RequestTracer;
   /** Limits concurrent searches and other lists that are not cached. */
-  readonly #limiter: ConcurrencyLimiter;
+  readonly #listLimiter: ConcurrencyLimiter;
 
   constructor(services: ItemServices, { entries, resource, tracer, sessionEnded }: CacheOptions) {
     this.#services = services;
     const limits = { ...listLimits, assumedStepMs: pacingLimits.searchStepMs };
-    this.#limiter = new ConcurrencyLimiter(limits, services.changeMonitor);
+    this.#listLimiter = new ConcurrencyLimiter(limits, services.changeMonitor);
     this.sessionEnded = sessionEnded;
     this.leased = new LeasedReads({ entries, urlsOf: cachedUrls(resource) }, this);
     this.#tracer = tracer;
@@ -79,7 +79,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
 
   /** Lets queued list queries start when their pause is over. Call this every few milliseconds. */
   tick(nowMs: number): void {
-    this.#limiter.tick(nowMs);
+    this.#listLimiter.tick(nowMs);
   }
 
   /** Starts a read. Uncached lists are queued by the concurrency limiter. */
@@ -88,7 +88,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     if (!isList(query)) return this.#readNow(read);
     return whenPositionReached(this.#services, this.leased, http, consistency, () => {
       if (cacheable !== undefined) this.#readNow(read);
-      else this.#limiter.run(http, () => this.#readNow(read));
+      else this.#listLimiter.run(http, () => this.#readNow(read));
     });
   }
 
@@ -100,7 +100,12 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     const { http, cacheable } = read;
     const { stale, atLeast } = read.consistency;
     if (stale)
-      return this.#ask(read, freshnessAt(atLeast), atLeast === undefined ? "catalog" : "replica", {});
+      return this.#queryAndAnswer(
+        read,
+        freshnessAt(atLeast),
+        atLeast === undefined ? "catalog" : "replica",
+        {},
+      );
     if (cacheable === undefined || atLeast !== undefined) return this.#readBypassingCache(read);
     if (!this.leased.use(http.startedMs)) return this.#readBehindBarrier(read, cacheable);
     return this.#readUnderLease(read, cacheable, http.startedMs);
@@ -112,14 +117,14 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     if (slot?.content === undefined) return undefined;
     if (isRenamed(read, slot.content)) return this.leaseLost(read);
     http.metrics.cache.hits++;
-    return this.#answer(read, slot.content, "hit", {});
+    return this.#answerClient(read, slot.content, "hit", {});
   }
 
   #readBypassingCache(read: ItemRead): void {
     const leaseLost = (): void => this.leaseLost(read);
     const ask = (at: Position): void => {
-      const onAnswer = this.leased.whileHeld(this.#answerHandler(read, {}), leaseLost);
-      this.#send(read.query, freshnessAt(at), "catalog", readDeadlineMs(read.http), onAnswer);
+      const onAnswer = this.leased.whileHeld(this.#createAnswerHandler(read, {}), leaseLost);
+      this.#sendQuery(read.query, freshnessAt(at), "catalog", readDeadlineMs(read.http), onAnswer);
     };
     this.leased.whenCurrent(read.http.startedMs, ask, leaseLost);
   }
@@ -141,17 +146,17 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
       if (at === undefined) this.fail(read);
       else if (cacheable !== undefined && this.leased.holds(nowMs))
         this.#readUnderLease(read, cacheable, nowMs);
-      else this.#ask(read, freshnessAt(at), "catalog", { orderMs: nowMs - askedMs });
+      else this.#queryAndAnswer(read, freshnessAt(at), "catalog", { orderMs: nowMs - askedMs });
     });
   }
 
   /** Sends a query to a catalog or replica. `recipient` is ignored for list queries, which have their own routing. */
-  #send(
+  #sendQuery(
     query: Query,
     freshness: Freshness,
     recipient: Recipient,
     deadlineMs: number,
-    onAnswer: OnAnswer,
+    onAnswer: QueryCallback,
   ): void {
     const { replicas } = this.#services;
     if (isList(query)) replicas.askList(query, freshness, deadlineMs, onAnswer);
@@ -162,16 +167,16 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
    * Sends the read's query, and answers the client with the result. `earlierTimes` holds the durations of the read's
    * earlier steps, for `Server-Timing`.
    */
-  #ask(read: ItemRead, freshness: Freshness, recipient: Recipient, earlierTimes: TierTimes): void {
-    const onAnswer = this.#answerHandler(read, earlierTimes);
-    this.#send(read.query, freshness, recipient, readDeadlineMs(read.http), onAnswer);
+  #queryAndAnswer(read: ItemRead, freshness: Freshness, recipient: Recipient, earlierTimes: TierTimes): void {
+    const onAnswer = this.#createAnswerHandler(read, earlierTimes);
+    this.#sendQuery(read.query, freshness, recipient, readDeadlineMs(read.http), onAnswer);
   }
 
   /**
    * Returns the callback that handles the answer to this read's query. Call this just before sending, because it starts
    * the timing.
    */
-  #answerHandler(read: ItemRead, earlierTimes: TierTimes): OnAnswer {
+  #createAnswerHandler(read: ItemRead, earlierTimes: TierTimes): QueryCallback {
     const { stale, atLeast } = read.consistency;
     const { now } = this.#services;
     const askedMs = now();
@@ -185,14 +190,14 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
       if (!stale && atLeast !== undefined && content.position < atLeast) {
         // The answer is older than the client's `atLeast` position, so ask the leader, which reaches any position
         // first. A catalog that waited for a position that the client made up would be mistaken for a stopped process.
-        return this.#ask(read, freshnessAt(atLeast), "leader", tierTimes);
+        return this.#queryAndAnswer(read, freshnessAt(atLeast), "leader", tierTimes);
       }
       read.http.metrics.cache.bypasses++;
-      return this.#answer(read, content, "bypass", tierTimes);
+      return this.#answerClient(read, content, "bypass", tierTimes);
     };
   }
 
-  #answer(
+  #answerClient(
     { http, query, consistency, show }: ItemRead,
     content: ItemReadResult,
     cache: "hit" | "miss" | "bypass",
@@ -221,8 +226,8 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     const { cacheable, key, minPosition, deadlineMs } = fill;
     const limit = cacheable.kind === "page" ? requestLimits.pageDefault : 1;
     // Query by id: some readers may have asked by name, but the item may have been renamed since.
-    const query: Query = typeof key === "number" ? { kind: "item", item: key } : queryFor(cacheable);
-    this.#send(query, freshnessAt(minPosition), "catalog", deadlineMs, (found, fromCatalog) => {
+    const query: Query = typeof key === "number" ? { kind: "item", item: key } : cacheFillQuery(cacheable);
+    this.#sendQuery(query, freshnessAt(minPosition), "catalog", deadlineMs, (found, fromCatalog) => {
       const source = fromCatalog ? "catalog" : "order";
       this.leased.completeFill(this.#services.now(), fill, decodeContent(found, limit), source);
     });
@@ -232,9 +237,9 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     if (isRenamed(read, content)) return this.leaseLost(read);
     const tookMs = this.#services.now() - read.http.startedMs;
     const tierTimes = source === "catalog" ? { catalogMs: tookMs } : { orderMs: tookMs };
-    const { isOff } = this.leased.cache;
+    const { isDisabled: isOff } = this.leased.cache;
     read.http.metrics.cache[isOff ? "bypasses" : "misses"]++;
-    this.#answer(read, content, isOff ? "bypass" : "miss", tierTimes);
+    this.#answerClient(read, content, isOff ? "bypass" : "miss", tierTimes);
   }
 
   fail({ http, consistency }: ItemRead): void {
@@ -268,7 +273,7 @@ function isRenamed({ cacheable }: ItemRead, { rows: [row] }: ItemReadResult): bo
   return foldName(cleanName(row.name)) !== foldName(cleanName(cacheable.name));
 }
 
-function queryFor(cacheable: CacheableRead): Query {
+function cacheFillQuery(cacheable: CacheableRead): Query {
   if (cacheable.kind !== "page")
     return { kind: "item", item: cacheable.kind === "id" ? cacheable.id : cacheable.name };
   const { topic, product } = cacheable;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { cacheLimits } from "../../../api/http/request/limits.ts";
-import type { OnAnswer } from "../../../api/http/services/replica-client.ts";
+import type { QueryCallback } from "../../../api/http/services/replica-client.ts";
 import { position } from "../../../lib/units.ts";
 import { ReadBarriers } from "./read-barriers.ts";
 
@@ -9,15 +9,15 @@ import { ReadBarriers } from "./read-barriers.ts";
 class World {
   nowMs = 0;
   /** The deadlines of the barriers that were sent. */
-  readonly sent: number[] = [];
+  readonly sentDeadlines: number[] = [];
   /** The name of each reader that was answered, with the position that it got, or `undefined` if it failed. */
   readonly answered: (readonly [name: string, at: number | undefined])[] = [];
-  #answer: OnAnswer = () => assert.fail("no barrier is in flight");
+  #onAnswer: QueryCallback = () => assert.fail("no barrier is in flight");
   readonly barriers = new ReadBarriers(
     {
       ask: (_query, _freshness, _recipient, deadlineMs, onAnswer) => {
-        this.sent.push(deadlineMs);
-        this.#answer = onAnswer;
+        this.sentDeadlines.push(deadlineMs);
+        this.#onAnswer = onAnswer;
       },
       requestFlush: () => {},
     },
@@ -28,14 +28,14 @@ class World {
     this.barriers.getPosition(deadlineMs, (at) => this.answered.push([name, at]));
   }
 
-  pass(at: number): void {
+  answerWithPosition(at: number): void {
     const rows = new Uint8Array();
-    this.#answer({ kind: "rows", correlationId: 1, position: position(at), more: false, rows }, false);
+    this.#onAnswer({ kind: "rows", correlationId: 1, position: position(at), more: false, rows }, false);
   }
 
   fail(nowMs: number): void {
     this.nowMs = nowMs;
-    this.#answer({ kind: "failed", code: "unavailable" }, false);
+    this.#onAnswer({ kind: "failed", code: "unavailable" }, false);
   }
 }
 
@@ -47,12 +47,12 @@ describe("a read barrier (a request for the leader's confirmed position)", () =>
     world.barriers.send();
     world.read("c", 30);
     world.barriers.send();
-    assert.deepEqual(world.sent, [10], "one is under way");
-    world.pass(7);
+    assert.deepEqual(world.sentDeadlines, [10], "one is under way");
+    world.answerWithPosition(7);
     world.barriers.send();
-    world.pass(8);
+    world.answerWithPosition(8);
     world.barriers.send();
-    assert.deepEqual(world.sent, [10, 30]);
+    assert.deepEqual(world.sentDeadlines, [10, 30]);
     assert.deepEqual(Object.fromEntries(world.answered), { a: 7, b: 7, c: 8 });
   });
 
@@ -67,8 +67,8 @@ describe("a read barrier (a request for the leader's confirmed position)", () =>
     world.barriers.send();
     world.fail(20);
     world.barriers.send();
-    world.pass(9);
-    assert.deepEqual(world.sent, [10, 20, 30]);
+    world.answerWithPosition(9);
+    assert.deepEqual(world.sentDeadlines, [10, 20, 30]);
     assert.deepEqual(Object.fromEntries(world.answered), { a: undefined, b: undefined, c: 9 });
   });
 
@@ -86,7 +86,7 @@ describe("a read barrier (a request for the leader's confirmed position)", () =>
     world.barriers.send();
     world.read("late", 10);
     assert.deepEqual(world.answered, [["late", undefined]]);
-    world.pass(1);
+    world.answerWithPosition(1);
     world.read("later", 10);
     assert.equal(world.answered.length, cacheLimits.barrierReaders + 1);
   });

@@ -9,7 +9,7 @@ import type { LeaderBarriers } from "../../../api/http/services/read-positions.t
 import type { Position } from "../../../lib/units.ts";
 import type { Replicas } from "../backends/replicas.ts";
 
-interface Waiter {
+interface BarrierWaiter {
   /**
    * Receives the leader's position, or `undefined` if no leader answered by the deadline or too many reads are waiting.
    */
@@ -20,9 +20,9 @@ interface Waiter {
 export class ReadBarriers implements LeaderBarriers {
   readonly #replicas: Pick<Replicas, "ask" | "requestFlush">;
   readonly #now: () => number;
-  #waiting: Waiter[] = [];
+  #waitingReads: BarrierWaiter[] = [];
   /** The readers that the barrier in flight was sent for. */
-  #inFlight: readonly Waiter[] = [];
+  #readsInFlight: readonly BarrierWaiter[] = [];
 
   constructor(replicas: Pick<Replicas, "ask" | "requestFlush">, now: () => number) {
     this.#replicas = replicas;
@@ -30,12 +30,12 @@ export class ReadBarriers implements LeaderBarriers {
   }
 
   /** Calls `then` with the leader's position, confirmed by a majority after this call began. */
-  getPosition(deadlineMs: number, then: Waiter["then"]): void {
-    if (this.#waiting.length + this.#inFlight.length >= cacheLimits.barrierReaders) {
+  getPosition(deadlineMs: number, then: BarrierWaiter["then"]): void {
+    if (this.#waitingReads.length + this.#readsInFlight.length >= cacheLimits.barrierReaders) {
       then(undefined);
       return;
     }
-    this.#waiting.push({ then, deadlineMs });
+    this.#waitingReads.push({ then, deadlineMs });
     this.#replicas.requestFlush();
   }
 
@@ -44,24 +44,24 @@ export class ReadBarriers implements LeaderBarriers {
    * as possible, so that more reads share the request.
    */
   send(): void {
-    if (this.#inFlight.length > 0 || this.#waiting.length === 0) return;
-    const readers = this.#waiting;
-    this.#waiting = [];
-    this.#inFlight = readers;
+    if (this.#readsInFlight.length > 0 || this.#waitingReads.length === 0) return;
+    const readers = this.#waitingReads;
+    this.#waitingReads = [];
+    this.#readsInFlight = readers;
     const deadlineMs = readers.reduce(
       (earliest, reader) => Math.min(earliest, reader.deadlineMs),
       Number.POSITIVE_INFINITY,
     );
     this.#replicas.ask({ kind: "position" }, { kind: "latest" }, "leader", deadlineMs, (found) => {
-      this.#inFlight = [];
+      this.#readsInFlight = [];
       const nowMs = this.#now();
       const at = found.kind === "rows" ? found.position : undefined;
       // If the barrier failed at its deadline, readers with time left wait for the next one. If it failed earlier, all fail.
       const expired = at === undefined && nowMs >= deadlineMs;
       const retrying = readers.filter((reader) => expired && reader.deadlineMs > nowMs);
-      if (retrying.length > 0) this.#waiting = [...retrying, ...this.#waiting];
+      if (retrying.length > 0) this.#waitingReads = [...retrying, ...this.#waitingReads];
       for (const { then, deadlineMs: untilMs } of readers) if (!expired || untilMs <= nowMs) then(at);
-      if (this.#waiting.length > 0) this.#replicas.requestFlush();
+      if (this.#waitingReads.length > 0) this.#replicas.requestFlush();
     });
   }
 }

@@ -32,7 +32,7 @@ async function repeatRequest({ port }: World, request: string, times: number): P
 }
 
 /** Removes the parts of a reply that vary between requests, such as dates, durations and order numbers. */
-function comparable(reply: string): string {
+function withoutVaryingParts(reply: string): string {
   return reply
     .replace(/(Date|idempotency-key|bazaar-position|content-length): .*/g, "$1")
     .replace(/dur=[0-9.]+/g, "dur")
@@ -40,7 +40,11 @@ function comparable(reply: string): string {
     .replace(/"at":"[^"]*"/, '"at"');
 }
 
-const order = (body: string, fields = "Content-Type: application/json\r\n", path = "/orders"): string =>
+const rawOrderRequest = (
+  body: string,
+  fields = "Content-Type: application/json\r\n",
+  path = "/orders",
+): string =>
   `POST ${path} HTTP/1.1\r\nHost: a\r\n${fields}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 
 test("valid and invalid orders get the same replies on the fast path as through Node's HTTP server", async (t) => {
@@ -48,36 +52,36 @@ test("valid and invalid orders get the same replies on the fast path as through 
   const one = '{"name":"FishCo","quantity":1}';
   const json = "Content-Type: application/json\r\n";
   const requests = [
-    order(one),
-    order(one, json, "/api/orders"),
-    order(one, json, "/orders/"),
-    order(one, json, "/%6Frders"),
-    order(one, json, "/orders%C3"),
-    order(one, json, "/orders?limit=1"),
-    order(one, `Accept: */*\r\n${json}Connection: keep-alive\r\n`),
-    order(one, `${json}Connection: close\r\n`),
-    order('{"lines":[{"id":1,"quantity":1},{"id":2,"quantity":2}],"type":"sell","customer":"Zoë"}'),
-    order('{"name":"FishCo","quantity":1000000}'),
-    order('{"name":"Nobody & Söhne","quantity":1}'),
-    order('{"name":"FishCo"}'),
-    order('{"name":"FishCo",'),
-    order(""),
-    order(one, ""),
-    order(one, `${json}Content-Encoding: gzip\r\n`),
-    order(one, `${json}Idempotency-Key: \r\n`),
-    order(one, `${json}Authorization: Bearer x\r\nOrigin: http://b\r\n`),
+    rawOrderRequest(one),
+    rawOrderRequest(one, json, "/api/orders"),
+    rawOrderRequest(one, json, "/orders/"),
+    rawOrderRequest(one, json, "/%6Frders"),
+    rawOrderRequest(one, json, "/orders%C3"),
+    rawOrderRequest(one, json, "/orders?limit=1"),
+    rawOrderRequest(one, `Accept: */*\r\n${json}Connection: keep-alive\r\n`),
+    rawOrderRequest(one, `${json}Connection: close\r\n`),
+    rawOrderRequest('{"lines":[{"id":1,"quantity":1},{"id":2,"quantity":2}],"type":"sell","customer":"Zoë"}'),
+    rawOrderRequest('{"name":"FishCo","quantity":1000000}'),
+    rawOrderRequest('{"name":"Nobody & Söhne","quantity":1}'),
+    rawOrderRequest('{"name":"FishCo"}'),
+    rawOrderRequest('{"name":"FishCo",'),
+    rawOrderRequest(""),
+    rawOrderRequest(one, ""),
+    rawOrderRequest(one, `${json}Content-Encoding: gzip\r\n`),
+    rawOrderRequest(one, `${json}Idempotency-Key: \r\n`),
+    rawOrderRequest(one, `${json}Authorization: Bearer x\r\nOrigin: http://b\r\n`),
   ];
   for (const request of requests) {
     // The socket writes the request as UTF-8, which matches the Content-Length of bodies with non-ASCII text.
     const [first = "", ...later] = await repeatRequest(world, request, 3);
-    for (const reply of later) assert.equal(comparable(reply), comparable(first), request);
+    for (const reply of later) assert.equal(withoutVaryingParts(reply), withoutVaryingParts(first), request);
   }
 });
 
 test("an order with an idempotency key is placed once, even if it goes through Node's HTTP server and is retried on the fast path", async (t) => {
   const world = await worldFor(t);
   const before = world.market.orders.length;
-  const request = order(
+  const request = rawOrderRequest(
     '{"name":"FishCo","quantity":1}',
     "Content-Type: application/json\r\nIdempotency-Key: mine\r\n",
   );
@@ -100,7 +104,7 @@ test("cached reads get the same replies on the fast path as through Node's HTTP 
     const get = `GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`;
     const [first = "", ...later] = await repeatRequest(world, get, 3);
     assert.match(first, /x-cache: hit/);
-    for (const reply of later) assert.equal(comparable(reply), comparable(first));
+    for (const reply of later) assert.equal(withoutVaryingParts(reply), withoutVaryingParts(first));
   }
 });
 
@@ -110,17 +114,17 @@ test("holds and cross-origin requests get the same replies on the fast path as t
   const from = (origin: string): string => `Content-Type: application/json\r\nOrigin: ${origin}\r\n`;
   const confirm = `/holds/${"0".repeat(32)}/confirm`;
   const sorted = (reply: string): string[] =>
-    comparable(reply)
+    withoutVaryingParts(reply)
       .replace(/"(id|expiresAt)":"[^"]*"/g, "")
       .split("\r\n")
       .sort();
   for (const [request, status, isAllowed] of [
-    [order(one, from("http://b")), 200, true],
-    [order(one, from("http://c")), 200, false],
-    [order(one, from("http://b"), "/holds"), 200, true],
-    [order("{}", from("http://b"), confirm), 404, true],
-    [order("", "", confirm), 404, false],
-    [order("", "Origin: http://c\r\n", confirm), 415, false],
+    [rawOrderRequest(one, from("http://b")), 200, true],
+    [rawOrderRequest(one, from("http://c")), 200, false],
+    [rawOrderRequest(one, from("http://b"), "/holds"), 200, true],
+    [rawOrderRequest("{}", from("http://b"), confirm), 404, true],
+    [rawOrderRequest("", "", confirm), 404, false],
+    [rawOrderRequest("", "Origin: http://c\r\n", confirm), 415, false],
   ] as const) {
     const [throughNode = "", direct = ""] = await repeatRequest(world, request, 2);
     assert.match(direct, new RegExp(`^HTTP/1.1 ${status} `), request);
@@ -133,8 +137,8 @@ test("when a published system's API (a dialect) is enabled, only its own paths a
   const world = await worldFor(t, { dialect: "asterix" });
   const one = '{"name":"FishCo","quantity":1,"type":"buy"}';
   for (const path of ["/orders", "/orders/", "/api/orders"]) {
-    const [first = "", second = ""] = await repeatRequest(world, order(one, undefined, path), 2);
-    assert.equal(comparable(second), comparable(first));
+    const [first = "", second = ""] = await repeatRequest(world, rawOrderRequest(one, undefined, path), 2);
+    assert.equal(withoutVaryingParts(second), withoutVaryingParts(first));
     assert.match(second, /^HTTP.1.1 200/);
   }
   const isTranslated = createTranslationCheck(asterix);

@@ -5,7 +5,11 @@
 
 import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
 import { type Gate, uncheckedCaller } from "../../../api/http/request/caller.ts";
-import { type HttpServices, header, respondInternalError } from "../../../api/http/request/http-context.ts";
+import {
+  type HttpServices,
+  headerValue,
+  respondInternalError,
+} from "../../../api/http/request/http-context.ts";
 import { requestIdHeader } from "../../../api/http/request/request-id.ts";
 import { answerPreflight, type Cors } from "../connections/cors.ts";
 import { DirectHttpContext } from "../connections/direct-context.ts";
@@ -14,7 +18,7 @@ import type { RequestHead } from "../connections/request-head.ts";
 import type { FindCachedReply } from "../reads/cached-replies.ts";
 import type { Router } from "./router.ts";
 
-interface DirectHost extends HttpServices {
+interface DirectAnswerHost extends HttpServices {
   readonly router: Router;
   readonly gate: Gate;
   readonly cors: Cors | undefined;
@@ -30,9 +34,12 @@ interface DirectHost extends HttpServices {
  * The largest request body that the fast path accepts. Larger requests may produce large replies, whose memory
  * unread-replies.ts must track.
  */
-const bodyBytesMax = 1_024;
+const directBodyBytesMax = 1_024;
 
-export function createDirectAnswers(host: DirectHost, findCachedReply: FindCachedReply): AnswerDirectly {
+export function createDirectAnswers(
+  host: DirectAnswerHost,
+  findCachedReply: FindCachedReply,
+): AnswerDirectly {
   const { router, cors, isTranslated, accessLog } = host;
   const withCors = (head: RequestHead, send: SendReply): SendReply => {
     let lines = "";
@@ -44,7 +51,7 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
     if (id === undefined) return send;
     return (start, body, encoding) => {
       send(`${start}${requestIdHeader}: ${id}\r\n`, body, encoding);
-      if (logged !== undefined) accessLog?.answered(logged, head.url, start);
+      if (logged !== undefined) accessLog?.logDirectReply(logged, head.url, start);
     };
   };
   return (head, body, sendPlainly, peer) => {
@@ -68,9 +75,9 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
       return true;
     }
     const found = head.method === "POST" ? router.findDirect(head.url) : undefined;
-    if (found === undefined || body.length > bodyBytesMax) return false;
+    if (found === undefined || body.length > directBodyBytesMax) return false;
     // Leave empty POSTs from web pages to Node's server, where json-body.ts checks their origin.
-    if (body.length === 0 && header(head, "origin") !== undefined) return false;
+    if (body.length === 0 && headerValue(head, "origin") !== undefined) return false;
     const caller = host.gate.pass(head, peer, found.route.allow);
     if (caller === undefined) return false;
     // Begin the access log record only now, when it is certain that the fast path handles the request. Otherwise Node's
@@ -79,8 +86,8 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
     const send = withId(head, sendWithCors, logged);
     const http = new DirectHttpContext(send, head, body, peer, found.route, caller, host);
     http.logged = logged;
-    logged?.routed(found.route, found.segment);
-    logged?.admitted(caller);
+    logged?.recordRoute(found.route, found.segment);
+    logged?.recordCaller(caller);
     try {
       found.route.handle(http, found.segment, "");
     } catch (error) {

@@ -2,20 +2,20 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import {
-  acknowledged,
   shareWorld,
   statusAndReason,
   stocks,
-  under,
+  untilKeyExpired,
   type World,
+  withIdempotencyKey,
   worldFor,
 } from "../testing/fake-world.test-support.ts";
 
-const fish = { name: "FishCo", quantity: 1 };
-const fishes = { orders: [fish] };
+const fishOrder = { name: "FishCo", quantity: 1 };
+const fishBatch = { orders: [fishOrder] };
 
 /** Fetches all pages of a list by following each page's reference to the next. */
-async function allPages(world: World, path: string, parameter: string) {
+async function fetchAllPages(world: World, path: string, parameter: string) {
   const found = [];
   for (let next: string | undefined = ""; next !== undefined; ) {
     const { body } = await world.get(`${path}${next && `&${parameter}=${next}`}`);
@@ -108,38 +108,39 @@ describe("a front-end", () => {
   });
 
   test("refuses to reuse a batch's idempotency key for a different batch or for a single order", async () => {
-    const send = (path: string, body: unknown, key: string) => world.post(path, body, under(key));
-    const first = await send("/orders/batch", fishes, "batch-1");
+    const send = (path: string, body: unknown, key: string) =>
+      world.post(path, body, withIdempotencyKey(key));
+    const first = await send("/orders/batch", fishBatch, "batch-1");
     assert.equal(first.status, 200);
-    const others = [[fish, fish], [{ ...fish, quantity: 2 }]];
+    const others = [[fishOrder, fishOrder], [{ ...fishOrder, quantity: 2 }]];
     for (const orders of others)
       assert.deepEqual(statusAndReason(await send("/orders/batch", { orders }, "batch-1")), [
         422,
         "idempotency-key-reused",
       ]);
-    assert.equal((await send("/orders", fish, "batch-1")).status, 422);
-    assert.deepEqual((await send("/orders/batch", fishes, '"batch-1"')).body, first.body);
+    assert.equal((await send("/orders", fishOrder, "batch-1")).status, 422);
+    assert.deepEqual((await send("/orders/batch", fishBatch, '"batch-1"')).body, first.body);
     // A key that the front-end generated for one batch cannot be reused for a different batch either.
-    const issued = (await world.post("/orders/batch", fishes)).headers.get("idempotency-key") ?? "";
+    const issued = (await world.post("/orders/batch", fishBatch)).headers.get("idempotency-key") ?? "";
     assert.equal((await send("/orders/batch", { orders: others[1] }, issued)).status, 422);
-    const own = await send("/orders", fish, "batch-1/0");
+    const own = await send("/orders", fishOrder, "batch-1/0");
     assert.equal(own.body.data.order_number, (first.body.list[0]?.data?.order_number ?? 0) + 2);
   });
 
   test("replays the answer for the same idempotency key and body, and refuses a different body", async () => {
-    const first = await world.post("/orders", fish, under("my-key"));
-    const again = await world.post("/orders", fish, under("my-key"));
+    const first = await world.post("/orders", fishOrder, withIdempotencyKey("my-key"));
+    const again = await world.post("/orders", fishOrder, withIdempotencyKey("my-key"));
     assert.deepEqual(again.body, first.body);
     assert.equal(first.headers.get("idempotency-key"), "my-key");
     const replayed = [first, again].map(({ headers }) => headers.get("idempotent-replayed"));
     assert.deepEqual(replayed, [null, "true"]);
-    const other = await world.post("/orders", { ...fish, quantity: 2 }, under("my-key"));
+    const other = await world.post("/orders", { ...fishOrder, quantity: 2 }, withIdempotencyKey("my-key"));
     assert.deepEqual(statusAndReason(other), [422, "idempotency-key-reused"]);
   });
 
   test("replays a refusal for the same idempotency key, even if there is enough stock by then", async () => {
     const order = { name: "QuarryBank", quantity: 101 };
-    const first = await world.post("/orders", order, under("refused-key"));
+    const first = await world.post("/orders", order, withIdempotencyKey("refused-key"));
     const { code, reason, message, ...facts } = first.body.error ?? assert.fail("no error");
     assert.deepEqual([first.status, code, reason], [409, 409, "insufficient-stock"]);
     assert.deepEqual(facts, { name: "QuarryBank", line: 0, requested: 101, available: 100 });
@@ -148,17 +149,17 @@ describe("a front-end", () => {
     assert.doesNotMatch(keyless.body.error?.message ?? "", /Idempotency-Key/);
     const restocked = await world.post("/orders", { name: "QuarryBank", quantity: 1, type: "sell" });
     assert.equal(restocked.status, 200);
-    const again = await world.post("/orders", order, under("refused-key"));
+    const again = await world.post("/orders", order, withIdempotencyKey("refused-key"));
     assert.equal(again.headers.get("idempotent-replayed"), "true");
     assert.deepEqual(again.body, first.body);
-    assert.equal((await world.post("/orders", order, under("new-key"))).status, 200);
+    assert.equal((await world.post("/orders", order, withIdempotencyKey("new-key"))).status, 200);
   });
 
   test("replays an order under the idempotency key that the front-end generated, until that key expires", async () => {
     const placeTwice = async () => {
-      const first = await world.post("/orders", fish);
+      const first = await world.post("/orders", fishOrder);
       const key = first.headers.get("idempotency-key") ?? "";
-      return { first, key, again: await world.post("/orders", fish, under(key)) };
+      return { first, key, again: await world.post("/orders", fishOrder, withIdempotencyKey(key)) };
     };
     let twice = await placeTwice();
     // A generated key expires when the front-end acknowledges its reply to the market, about a second later. On a busy
@@ -166,17 +167,17 @@ describe("a front-end", () => {
     while (twice.again.body.error?.reason === "idempotency-key-expired") twice = await placeTwice();
     assert.equal(twice.again.headers.get("idempotent-replayed"), "true");
     assert.deepEqual(twice.again.body, twice.first.body);
-    const batch = await world.post("/orders/batch", fishes, under(twice.key));
+    const batch = await world.post("/orders/batch", fishBatch, withIdempotencyKey(twice.key));
     assert.deepEqual(statusAndReason(batch), [422, "idempotency-key-reused"]);
-    assert.equal((await world.post("/orders", fish, under("bz-1-1-00000000"))).status, 400);
-    const key = (await world.post("/orders", fish)).headers.get("idempotency-key") ?? "";
-    await acknowledged(world, key);
-    const late = await world.post("/orders", fish, under(key));
+    assert.equal((await world.post("/orders", fishOrder, withIdempotencyKey("bz-1-1-00000000"))).status, 400);
+    const key = (await world.post("/orders", fishOrder)).headers.get("idempotency-key") ?? "";
+    await untilKeyExpired(world, key);
+    const late = await world.post("/orders", fishOrder, withIdempotencyKey(key));
     assert.deepEqual(statusAndReason(late), [422, "idempotency-key-expired"]);
   });
 
   test("returns an order's number as both `number` and `order_number` in every kind of reply", async () => {
-    const { body: placed } = await world.post("/orders", fish);
+    const { body: placed } = await world.post("/orders", fishOrder);
     const { number } = placed.data;
     const shown = [
       placed.data,
@@ -185,28 +186,28 @@ describe("a front-end", () => {
       (await world.post(`/orders/${number}/cancel`, {})).body.data,
     ];
     for (const data of shown) assert.deepEqual([data?.number, data?.order_number], [number, number]);
-    const [one] = (await world.post("/orders/batch", fishes)).body.list;
+    const [one] = (await world.post("/orders/batch", fishBatch)).body.list;
     assert.deepEqual([one?.data?.number, one?.data?.order_number], [number + 1, number + 1]);
   });
 
   test("answers each order of a batch, and replays the complete answer for its idempotency key", async () => {
     const orders = [
-      fish,
+      fishOrder,
       { name: "nix", quantity: 1 },
       { lines: [{ id: 2, quantity: 1, maxPriceMinor: 1 }] },
       { lines: [{ id: 2, quantity: 1, minPriceMinor: 1 }], type: "sell" },
     ];
-    const first = await world.post("/orders/batch", { orders }, under("batch"));
+    const first = await world.post("/orders/batch", { orders }, withIdempotencyKey("batch"));
     const reasons = first.body.list.map((slot) => slot.error?.reason ?? slot.data?.status);
     assert.deepEqual(reasons, ["filled", "item-not-found", "price-changed", "filled"]);
-    const again = await world.post("/orders/batch", { orders }, under("batch"));
+    const again = await world.post("/orders/batch", { orders }, withIdempotencyKey("batch"));
     assert.equal(again.headers.get("idempotent-replayed"), "true");
     assert.deepEqual(again.body, first.body);
     const two = { orders: orders.slice(0, 2) };
     const fresh = await world.post("/orders/batch", two);
     const key = fresh.headers.get("idempotency-key") ?? "";
     assert.match(key, /^bz-\d+-\d+-2-[0-9a-f]{8}$/);
-    assert.deepEqual((await world.post("/orders/batch", two, under(key))).body, fresh.body);
+    assert.deepEqual((await world.post("/orders/batch", two, withIdempotencyKey(key))).body, fresh.body);
   });
 
   test("refuses an order with price-changed if the price is outside its maxPriceMinor or minPriceMinor", async () => {
@@ -217,14 +218,14 @@ describe("a front-end", () => {
       [{ type: "sell", minPriceMinor: priceMinor + 1 }, "price-changed"],
     ] as const;
     for (const [limit, reason] of limits)
-      assert.equal((await world.post("/orders", { ...fish, ...limit })).body.error?.reason, reason);
+      assert.equal((await world.post("/orders", { ...fishOrder, ...limit })).body.error?.reason, reason);
   });
 
   test("adds an item once per idempotency key, and then finds it by name and by topic", async () => {
     const item = { name: "Fox/Den & Söhne", priceMinor: 150, quantity: 7, topic: "woods" };
-    const added = await world.post("/stocks", item, under("add-1"));
+    const added = await world.post("/stocks", item, withIdempotencyKey("add-1"));
     assert.deepEqual([added.status, added.body.data.price], [200, 1.5]);
-    const again = await world.post("/stocks", item, under("add-1"));
+    const again = await world.post("/stocks", item, withIdempotencyKey("add-1"));
     assert.deepEqual(again.body, added.body);
     assert.equal(again.headers.get("idempotent-replayed"), "true");
     assert.deepEqual(statusAndReason(await world.post("/stocks", item)), [409, "name-taken"]);
@@ -262,13 +263,13 @@ describe("a front-end", () => {
       });
     for (const rowsMax of [Number.POSITIVE_INFINITY, 2]) {
       world.market.rowsMax = rowsMax;
-      const items = await allPages(world, "/stocks?limit=4", "after");
+      const items = await fetchAllPages(world, "/stocks?limit=4", "after");
       const names = stocks.items.map(({ name }) => name);
       assert.deepEqual(
         items.slice(0, 10).map(({ name }) => name),
         names,
       );
-      const orders = await allPages(world, "/orders?customer=carla&name=mossandmoor&limit=3", "before");
+      const orders = await fetchAllPages(world, "/orders?customer=carla&name=mossandmoor&limit=3", "before");
       assert.deepEqual(
         orders.map(({ reference }) => reference),
         ["r4", "r3", "r2", "r1", "r0"],
@@ -303,7 +304,7 @@ describe("a front-end", () => {
     const { position } = world.market;
     assert.equal((await world.get(`/stocks/FishCo?atLeast=${position}`)).status, 200);
     const later = world.get(`/stocks/FishCo?atLeast=${position + 1}`);
-    await world.post("/orders", fish);
+    await world.post("/orders", fishOrder);
     assert.equal((await later).status, 200);
   });
 });
@@ -328,9 +329,9 @@ describe("a front-end that is configured with an API token", () => {
   });
 
   test("shows an order's customer only to clients with the token or the order's secret", async () => {
-    const body = { ...fish, customer: "Ada", reference: "r-1" };
-    const { data: placed } = (await world.post("/orders", body, under("k"))).body;
-    const { data: again } = (await world.post("/orders", body, under("k"))).body;
+    const body = { ...fishOrder, customer: "Ada", reference: "r-1" };
+    const { data: placed } = (await world.post("/orders", body, withIdempotencyKey("k"))).body;
+    const { data: again } = (await world.post("/orders", body, withIdempotencyKey("k"))).body;
     assert.match(placed.secret, /^[0-9a-f]{32}$/);
     assert.equal(again.secret, placed.secret);
     const { secret, transaction_number: _, customer, reference, ...open } = placed;
@@ -352,10 +353,10 @@ describe("a front-end that is configured with an API token", () => {
   });
 
   test("lets everybody buy and read items, but with --guard-sells requires the token to sell", async () => {
-    const sell = { ...fish, type: "sell" };
+    const sell = { ...fishOrder, type: "sell" };
     const lines = { lines: [{ id: 1, quantity: 1 }], type: "sell" };
-    assert.equal((await world.post("/orders", fish)).status, 200);
-    assert.equal((await world.post("/orders/batch", { orders: [fish, fish] })).status, 200);
+    assert.equal((await world.post("/orders", fishOrder)).status, 200);
+    assert.equal((await world.post("/orders/batch", { orders: [fishOrder, fishOrder] })).status, 200);
     for (const path of ["/stocks/FishCo", "/stocks"]) assert.equal((await world.get(path)).status, 200);
     const { length } = world.market.orders;
     for (const path of ["/orders", "/api/orders?"]) {
@@ -364,10 +365,10 @@ describe("a front-end that is configured with an API token", () => {
       const wrong = await world.post(path, sell, { authorization: "Bearer open" });
       assert.deepEqual(statusAndReason(wrong), [401, "invalid-token"]);
     }
-    assert.equal((await world.post("/orders/batch", { orders: [fish, sell] })).status, 401);
+    assert.equal((await world.post("/orders/batch", { orders: [fishOrder, sell] })).status, 401);
     assert.equal(world.market.orders.length, length, "nothing of it happened");
     assert.equal((await world.post("/orders", sell, bearer)).status, 200);
-    assert.equal((await world.post("/orders/batch", { orders: [fish, lines] }, bearer)).status, 200);
+    assert.equal((await world.post("/orders/batch", { orders: [fishOrder, lines] }, bearer)).status, 200);
   });
 });
 
@@ -375,7 +376,7 @@ test("bazaar_errors_total counts every error by its reason, including the errors
   const world = await worldFor(t);
   const tooMany = { name: "FishCo", quantity: 1_000_000 };
   assert.equal((await world.post("/orders", tooMany)).status, 409);
-  assert.equal((await world.post("/orders/batch", { orders: [tooMany, fish, tooMany] })).status, 200);
+  assert.equal((await world.post("/orders/batch", { orders: [tooMany, fishOrder, tooMany] })).status, 200);
   assert.equal((await world.get("/nothing")).status, 404);
   const page = await (await fetch(`${world.url}/metrics`)).text();
   for (const [reason, count] of Object.entries({ "insufficient-stock": 3, "not-found": 1, internal: 0 }))

@@ -8,15 +8,15 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Dialect } from "../../../api/dialects/dialect.ts";
 import { createDialectHandler, createTranslationCheck } from "../../../api/dialects/dialect-handler.ts";
 import { AccessLog } from "../../../api/http/request/access-log.ts";
-import { allowScopesOrOpenMarket, visitors } from "../../../api/http/request/caller.ts";
+import { allowScopesOrOpenMarket, allowVisitors } from "../../../api/http/request/caller.ts";
 import {
-  admit,
-  header,
+  authorizeRequest,
+  headerValue,
   NodeHttpContext,
   respond,
   respondInternalError,
   respondProblem,
-  type Serve,
+  type ServeApiRequest,
 } from "../../../api/http/request/http-context.ts";
 import { describeValue, malformed, type Problem, problem } from "../../../api/http/request/problem.ts";
 import { requestIdHeader, usableRequestId } from "../../../api/http/request/request-id.ts";
@@ -54,7 +54,7 @@ interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepA
   fatal(error: unknown): void;
 }
 
-const missingHost = malformed("The request has no Host header, which HTTP/1.1 requires.");
+const missingHostProblem = malformed("The request has no Host header, which HTTP/1.1 requires.");
 
 /**
  * Served as `/favicon.ico`. A browser requests an icon for every reply that it displays, and logs an error if there is
@@ -69,7 +69,7 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
   const routeOf = (url: string): string | undefined => router.find("GET", splitUrl(url).path)?.route.path;
   const accessLog = new AccessLog({ write: logRequest, tracer: given.tracer, routeOf, now });
   const options = { ...given, accessLog };
-  const serve = createServe(options, router);
+  const serve = createRouteDispatcher(options, router);
   const findCachedReply = createReplyFinder(options);
   const answerFromCache = createCacheResponder(findCachedReply);
   const cors = createCors(options.allowedOrigins);
@@ -78,8 +78,8 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
   const answerDirectly = createDirectAnswers({ ...options, router, cors, isTranslated }, findCachedReply);
 
   const identify = (request: IncomingMessage, response: ServerResponse): void => {
-    const sent = usableRequestId(header(request, requestIdHeader));
-    const id = accessLog.follow(request, response, sent)?.id ?? sent;
+    const sent = usableRequestId(headerValue(request, requestIdHeader));
+    const id = accessLog.watchNodeRequest(request, response, sent)?.id ?? sent;
     if (id !== undefined) response.setHeader(requestIdHeader, id);
   };
 
@@ -96,9 +96,9 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
       answerPreflight(new NodeHttpContext(request, response, options), preflight);
       return;
     }
-    if (request.httpVersion === "1.1" && header(request, "host") === undefined) {
+    if (request.httpVersion === "1.1" && headerValue(request, "host") === undefined) {
       response.setHeader("Connection", "close");
-      respondProblem(new NodeHttpContext(request, response, options), missingHost);
+      respondProblem(new NodeHttpContext(request, response, options), missingHostProblem);
       return;
     }
     const url = withoutTrailingSlash(request.url ?? "");
@@ -114,7 +114,10 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
 /** The permission needed to see the list of processes on the start page. It is the same as for `/cluster`. */
 const clusterStatusReaders = allowScopesOrOpenMarket("read");
 
-function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Router): Serve {
+function createRouteDispatcher(
+  { gate, answerUnknownPath, fatal }: HttpOptions,
+  router: Router,
+): ServeApiRequest {
   const answerUnrouted = (http: NodeHttpContext, method: string | undefined, path: string): void => {
     if (method === "GET" && path === "/favicon.ico")
       return respond(http, 200, blankIcon, [], "image/svg+xml");
@@ -139,12 +142,13 @@ function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Ro
         malformed(`the path has a malformed %-escape in ${describeValue(url)}; escape a percent sign as %25`),
       );
     }
-    if (found === undefined) return admit(gate, http, visitors, () => answerUnrouted(http, method, path));
+    if (found === undefined)
+      return authorizeRequest(gate, http, allowVisitors, () => answerUnrouted(http, method, path));
     const { route, segment } = found;
     http.route = route;
-    http.logged?.routed(route, segment);
+    http.logged?.recordRoute(route, segment);
     if (method === "GET") http.readers = route.allow;
-    return admit(gate, http, route.allow, () => {
+    return authorizeRequest(gate, http, route.allow, () => {
       try {
         route.handle(http, segment, query);
       } catch (error) {

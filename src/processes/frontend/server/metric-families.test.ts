@@ -13,7 +13,7 @@ test("metric names follow Prometheus conventions: counters end in _total, and hi
 });
 
 /** The text of each alert in docs/alerts.yml, by name. */
-function alerts(): ReadonlyMap<string, string> {
+function readAlertRules(): ReadonlyMap<string, string> {
   const rules = readFileSync(new URL("../../../../docs/alerts.yml", import.meta.url), "utf8");
   return new Map(
     rules
@@ -24,7 +24,7 @@ function alerts(): ReadonlyMap<string, string> {
 }
 
 test("the BazaarDiskHangs alert fires without delay when a log write has been pending for more than a second", () => {
-  const rule = alerts().get("BazaarDiskHangs") ?? "";
+  const rule = readAlertRules().get("BazaarDiskHangs") ?? "";
   assert.match(rule, /expr: bazaar_log_write_pending_seconds > 1\n/);
   assert.doesNotMatch(rule, /\bfor:/);
   assert.equal(metricFamilies.bazaar_log_write_pending_seconds.type, "gauge");
@@ -35,7 +35,7 @@ test("docs/operations.md explains exactly the alerts that exist", () => {
   const [, section = ""] = page.split("\n## Alerts\n");
   const [table = ""] = section.split("\n## ");
   const explained = Array.from(table.matchAll(/^\| ([A-Z]\w+) \|/gm), ([, name]) => `Bazaar${name}`);
-  assert.deepEqual(explained.toSorted(), [...alerts().keys()].toSorted());
+  assert.deepEqual(explained.toSorted(), [...readAlertRules().keys()].toSorted());
 });
 
 test("the alerts in docs/alerts.yml refer only to metrics that exist", () => {

@@ -31,7 +31,7 @@ function samplesByOutcome(
   }));
 }
 
-const withFamily = (sample: FeatureSample): Sample => ({
+const withMetricFamily = (sample: FeatureSample): Sample => ({
   ...sample,
   family: present(featureMetrics[sample.name], `the description of ${sample.name}`),
 });
@@ -68,7 +68,7 @@ export function metricSamples(sources: MetricSources): readonly Sample[] {
   return [
     { name: "bazaar_leader_known", value: replicas.leader === undefined ? 0 : 1 },
     { name: "bazaar_term", value: replicas.leader?.term ?? 0 },
-    ...[...outcomes, ...sources.featureSamples].map(withFamily),
+    ...[...outcomes, ...sources.featureSamples].map(withMetricFamily),
     ...samplesByLabel("bazaar_errors_total", "reason", metrics.errors),
     { name: "bazaar_rejected_total", value: metrics.rejected },
     { name: "bazaar_partial_body_bytes", value: metrics.bodies.partialBytes },

@@ -6,16 +6,16 @@
  * No client library is used, because those libraries keep the metrics of only one process: see
  * docs/design/decisions.md.
  */
-import { type DurationCounts, durationBounds } from "../../../lib/duration-histogram.ts";
-import type { Family } from "../../../lib/metric.ts";
+import { type DurationCounts, durationBucketBounds } from "../../../lib/duration-histogram.ts";
+import type { MetricFamily } from "../../../lib/metric.ts";
 import { metricFamilies, type ProcessMetrics } from "../../../protocol/metrics.ts";
 
 export const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-const escapes: Readonly<Record<string, string>> = { "\\": "\\\\", '"': '\\"', "\n": "\\n" };
+const labelEscapes: Readonly<Record<string, string>> = { "\\": "\\\\", '"': '\\"', "\n": "\\n" };
 
 function formatLabel([name, value]: readonly [string, string]): string {
-  return `${name}="${value.replace(/[\\"\n]/g, (character) => escapes[character] ?? character)}"`;
+  return `${name}="${value.replace(/[\\"\n]/g, (character) => labelEscapes[character] ?? character)}"`;
 }
 
 /** Buckets are cumulative in this format: each includes those before it. */
@@ -23,7 +23,7 @@ function* histogramLines(name: string, labels: string, { counts, sumSeconds }: D
   let count = 0;
   for (const [i, inBucket] of counts.entries()) {
     count += inBucket;
-    yield `${name}_bucket{${labels},le="${durationBounds[i] ?? "+Inf"}"} ${count}`;
+    yield `${name}_bucket{${labels},le="${durationBucketBounds[i] ?? "+Inf"}"} ${count}`;
   }
   yield `${name}_sum{${labels}} ${sumSeconds}`;
   yield `${name}_count{${labels}} ${count}`;
@@ -31,7 +31,7 @@ function* histogramLines(name: string, labels: string, { counts, sumSeconds }: D
 
 export function renderMetrics(processes: readonly ProcessMetrics[]): string {
   const series = new Map<string, string[]>();
-  const families = new Map<string, Family>(Object.entries(metricFamilies));
+  const families = new Map<string, MetricFamily>(Object.entries(metricFamilies));
   for (const { process, role, samples } of processes) {
     for (const { name, family, labels = {}, value } of samples) {
       if (family !== undefined) families.set(name, family);

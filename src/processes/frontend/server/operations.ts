@@ -3,9 +3,9 @@
  * description, and HTML pages for browsers.
  */
 
-import { allowEverybody, allowScopesOrOpenMarket, visitors } from "../../../api/http/request/caller.ts";
+import { allowEverybody, allowScopesOrOpenMarket, allowVisitors } from "../../../api/http/request/caller.ts";
 import {
-  header,
+  headerValue,
   type NodeHttpContext,
   respond,
   respondData,
@@ -43,13 +43,16 @@ export interface Operations {
   htmlPages(): Promise<HtmlPages>;
 }
 
-const supervisorUnavailable = problem("unavailable", "The supervisor does not answer. Try again shortly.");
-const hostDraining = problem("unavailable", "This host is draining. Send requests to another host.");
-const leaderStalled = problem(
+const supervisorUnavailableProblem = problem(
+  "unavailable",
+  "The supervisor does not answer. Try again shortly.",
+);
+const hostDrainingProblem = problem("unavailable", "This host is draining. Send requests to another host.");
+const leaderStalledProblem = problem(
   "unavailable",
   "The leader cannot write to the log, for example because disks are full. `bazaar status` says why.",
 );
-const notInstalled = problem(
+const pageFilesMissingProblem = problem(
   "not-found",
   "The files for this page are missing. Install Bazaar again, and restart it.",
 );
@@ -75,10 +78,10 @@ function respondPage(http: NodeHttpContext, { html, policy }: Page): void {
 
 /** Whether the request comes from a browser, that is, `Accept` includes HTML. */
 function isBrowser({ request }: NodeHttpContext): boolean {
-  return /(?:^|[,\s])text\/html(?:[;,\s]|$)/i.test(header(request, "accept") ?? "");
+  return /(?:^|[,\s])text\/html(?:[;,\s]|$)/i.test(headerValue(request, "accept") ?? "");
 }
 
-const processReply = reply(
+const processSchema = reply(
   {
     name: string,
     role: stringEnum("order", "catalog", "frontend"),
@@ -103,7 +106,7 @@ const processReply = reply(
   },
 );
 
-const clusterReply = namedSchema(
+const clusterSchema = namedSchema(
   "Cluster",
   reply({
     market: string,
@@ -111,11 +114,11 @@ const clusterReply = namedSchema(
     engine: string,
     leader: nullable(string),
     term: integer,
-    processes: array(processReply),
+    processes: array(processSchema),
   }),
 );
 
-const healthReply = data(reply({ status: string }));
+const healthSchema = data(reply({ status: string }));
 
 export const operationRoutes: readonly Route<Operations>[] = [
   route("GET /leader", {
@@ -137,33 +140,33 @@ export const operationRoutes: readonly Route<Operations>[] = [
   route("GET /cluster", {
     summary: "All processes and their states.",
     allow: allowScopesOrOpenMarket("read"),
-    reply: data(clusterReply),
+    reply: data(clusterSchema),
     errors: ["unavailable"],
     handle({ http }, { supervisor }: Operations) {
       supervisor.cluster().then(
         (cluster) => respondData(http, JSON.stringify(cluster, omitPrivateFields)),
-        () => respondProblem(http, supervisorUnavailable),
+        () => respondProblem(http, supervisorUnavailableProblem),
       );
     },
   }),
   route("GET /livez", {
     summary: "Whether the process runs.",
     allow: allowEverybody,
-    reply: healthReply,
+    reply: healthSchema,
     handle: ({ http }) => respondData(http, `{"status":"live"}`),
   }),
   route("GET /readyz", {
     summary:
       "Whether this front-end can take orders now: it has a session, it knows a leader that can commit, and its host is not draining.",
     allow: allowEverybody,
-    reply: healthReply,
+    reply: healthSchema,
     errors: ["unavailable"],
     handle({ http, context: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
       if (isStopping()) respondProblem(http, problem("unavailable", "The front-end is stopping."));
-      else if (isDraining()) respondProblem(http, hostDraining);
+      else if (isDraining()) respondProblem(http, hostDrainingProblem);
       else if (sessionKeeper.session === undefined) respondProblem(http, stillStartingProblem);
       else if (replicas.leader === undefined) respondProblem(http, noLeader.withoutKey);
-      else if (replicas.isLeaderStalled) respondProblem(http, leaderStalled);
+      else if (replicas.isLeaderStalled) respondProblem(http, leaderStalledProblem);
       else respondData(http, `{"status":"ready"}`);
     },
   }),
@@ -175,25 +178,25 @@ export const operationRoutes: readonly Route<Operations>[] = [
     handle({ http }, { supervisor }: Operations) {
       supervisor.metrics().then(
         (processes) => respond(http, 200, renderMetrics(processes), [], metricsContentType),
-        () => respondProblem(http, supervisorUnavailable),
+        () => respondProblem(http, supervisorUnavailableProblem),
       );
     },
   }),
   route("GET /openapi.json", {
     summary: "The API's description in OpenAPI 3.1, for programs.",
-    allow: visitors,
+    allow: allowVisitors,
     reply: rawJsonSchema({ type: "object" }),
     errors: ["not-found"],
     handle({ http }, { description }: Operations) {
       description().then(
         (json) => respond(http, 200, json),
-        () => respondProblem(http, notInstalled),
+        () => respondProblem(http, pageFilesMissingProblem),
       );
     },
   }),
   route("GET /openapi.html", {
     summary: "The API's description as a web page, from which requests can be sent.",
-    allow: visitors,
+    allow: allowVisitors,
     reply: { "text/html": string },
     errors: ["not-found"],
     handle({ http }, { htmlPages }: Operations) {
@@ -201,7 +204,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
         .then(({ referencePage }) => referencePage(http.request.url?.includes("/-/openapi") ? "../" : ""))
         .then(
           (page) => respondPage(http, page),
-          () => respondProblem(http, notInstalled),
+          () => respondProblem(http, pageFilesMissingProblem),
         );
     },
   }),
@@ -224,6 +227,6 @@ export function answerUnknownPath(
     .then(({ pageAt }) => pageAt(path, { resource, supervisor: showsProcesses ? supervisor : undefined }))
     .then(
       (page) => (page === undefined ? respondProblem(http, notFound) : respondPage(http, page)),
-      () => respondProblem(http, notInstalled),
+      () => respondProblem(http, pageFilesMissingProblem),
     );
 }

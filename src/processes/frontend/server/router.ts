@@ -21,7 +21,7 @@ export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "
 }
 
 /** Binds a route to this front-end. `part` is the state that the route's feature keeps in this front-end. */
-export function serveRoute(
+export function bindRoute(
   route: Route<never>,
   resource: string,
   context: RouteContext,
@@ -56,7 +56,7 @@ function segmentFromEnd(path: string, place: number): string {
  * If a route's first path segment equals the market's resource name for items, the route is served only under `/api/-`.
  * This applies to routes added in this rules version or later.
  */
-const yieldsToItemsSince = 6;
+const minRulesForYieldingToItems = 6;
 
 const directUrlsMax = 1_000;
 /**
@@ -68,7 +68,7 @@ const canonicalPathPattern = /^(?:\/[\w.!~*'()%-]+)+$/;
 const firstSegment = (path: string): string | undefined => path.split("/")[1];
 
 export class Router {
-  readonly #table: readonly {
+  readonly #routeTable: readonly {
     readonly route: ServedRoute;
     readonly pattern: RegExp;
     /** The index of the parameter's segment, counted from the end of the path, or 0 if there is no parameter. */
@@ -92,9 +92,9 @@ export class Router {
     // If a market calls its items `keys`, `DELETE /keys/5` must not revoke an API key. Older routes keep their released
     // paths for compatibility.
     const yieldsToItems = ({ path, since = 1 }: ServedRoute): boolean =>
-      since >= yieldsToItemsSince &&
+      since >= minRulesForYieldingToItems &&
       itemRoutes.some((route) => firstSegment(route.path) === firstSegment(path));
-    this.#table = [
+    this.#routeTable = [
       ...[...itemRoutes, ...others.filter((route) => !yieldsToItems(route))].map((route) => entry(route, "")),
       ...[...others, ...itemRoutes.filter((route) => !isTaken(route))].map((route) => entry(route, "/-")),
       ...itemRoutes.map((route) => entry(route, "/-", route.path.replace(/^\/\w+/, "/items"))),
@@ -107,7 +107,9 @@ export class Router {
     // A request may give the whole URL (RFC 9112, section 3.2.2).
     const local = path.startsWith("/") ? path : path.replace(/^https?:\/\/[^/]+/i, "");
     const decoded = local.includes("%") ? decodeURI(local) : local;
-    const found = this.#table.find(({ route, pattern }) => route.method === method && pattern.test(decoded));
+    const found = this.#routeTable.find(
+      ({ route, pattern }) => route.method === method && pattern.test(decoded),
+    );
     if (found === undefined) return undefined;
     const { route, parameterAt } = found;
     return { route, segment: parameterAt === 0 ? "" : segmentFromEnd(path, parameterAt) };
@@ -135,7 +137,9 @@ export class Router {
 
   /** The methods of all routes with this path, in alphabetical order. */
   methodsAt(path: string): readonly string[] {
-    const methods = this.#table.filter(({ pattern }) => pattern.test(path)).map(({ route }) => route.method);
+    const methods = this.#routeTable
+      .filter(({ pattern }) => pattern.test(path))
+      .map(({ route }) => route.method);
     return [...new Set(methods), ...(methods.includes("GET") ? ["HEAD"] : [])].sort();
   }
 }

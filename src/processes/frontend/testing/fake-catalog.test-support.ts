@@ -16,23 +16,23 @@ export class FakeCatalog {
   readonly #market: FakeMarket;
   readonly #cluster: string;
   readonly #connections = new Set<Connection>();
-  #waiting: { readonly connection: Connection; readonly question: ReadRequest }[] = [];
+  #waitingReads: { readonly connection: Connection; readonly question: ReadRequest }[] = [];
   #listener: Listener | undefined;
   /** If true, the catalog accepts queries but never answers. */
   silent = false;
   /** If set, the catalog refuses every query with this code. */
   refusal: FailureCode | undefined;
-  readonly questions: ReadRequest[] = [];
-  readonly #applied = (): void => {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const { connection, question } of waiting) this.#asked(connection, question);
+  readonly readRequests: ReadRequest[] = [];
+  readonly #retryWaitingReads = (): void => {
+    const waiting = this.#waitingReads;
+    this.#waitingReads = [];
+    for (const { connection, question } of waiting) this.#answerRead(connection, question);
   };
 
   constructor(market: FakeMarket, cluster: string) {
     this.#market = market;
     this.#cluster = cluster;
-    market.applied.add(this.#applied);
+    market.appliedListeners.add(this.#retryWaitingReads);
   }
 
   async open(): Promise<number> {
@@ -43,8 +43,8 @@ export class FakeCatalog {
           if (kind === helloFrame.kind) readHello(body, this.#cluster);
           if (kind !== readRequests.kind) return;
           for (const question of readRequests.read(body)) {
-            this.questions.push(question);
-            if (!this.silent) this.#asked(connection, question);
+            this.readRequests.push(question);
+            if (!this.silent) this.#answerRead(connection, question);
           }
         },
         closed: () => this.#connections.delete(connection),
@@ -58,14 +58,14 @@ export class FakeCatalog {
   }
 
   async close(): Promise<void> {
-    this.#market.applied.delete(this.#applied);
+    this.#market.appliedListeners.delete(this.#retryWaitingReads);
     await this.#listener?.close();
   }
 
-  #asked(connection: Connection, question: ReadRequest): void {
+  #answerRead(connection: Connection, question: ReadRequest): void {
     const { correlationId, freshness, query } = question;
     if (freshness.kind === "at-least" && freshness.position > this.#market.position) {
-      this.#waiting.push({ connection, question });
+      this.#waitingReads.push({ connection, question });
       return;
     }
     const code = this.refusal ?? (freshness.kind === "latest" ? "not-leader" : undefined);

@@ -12,14 +12,14 @@ import { itemsTable } from "../../../market/tables/rows.ts";
 import type { InvalidationScope } from "../../../protocol/lease.ts";
 import { serviceFrames } from "../../../protocol/service.ts";
 
-export interface Committed {
+export interface CommittedEntry {
   readonly position: Position;
   readonly items: readonly ItemRow[];
 }
 
 interface Entry {
   readonly index: number;
-  readonly commit: () => Committed;
+  readonly commit: () => CommittedEntry;
 }
 
 interface Session {
@@ -31,49 +31,49 @@ export class FakeLeases {
   /** How long each grant lasts. With 0, no lease is granted. */
   remainingMs = 0;
   /** Whether the fake leader pushes changed rows to lease holders after applying an entry. */
-  pushes = true;
-  /** `begun` counts the lease sessions that have started, and `ended` those that were released or lost. */
-  begun = 0;
-  ended = 0;
+  pushesRows = true;
+  /** `sessionsBegun` counts the lease sessions that have started, and `sessionsEnded` those that were released or lost. */
+  sessionsBegun = 0;
+  sessionsEnded = 0;
   requests = 0;
   acknowledgements = 0;
   #term: number | undefined;
-  #appended = 0;
+  #appendedPosition = 0;
   #index = 0;
-  #commits = true;
+  #commitsEntries = true;
   readonly #sessions = new Map<Connection, Session>();
   #entries: Entry[] = [];
 
   /** While false, appended entries stay uncommitted even if all lease holders have acknowledged them. */
   set commits(on: boolean) {
-    this.#commits = on;
-    this.#commitWhatMayBe();
+    this.#commitsEntries = on;
+    this.#commitAcknowledgedEntries();
   }
 
-  reign(term: number | undefined, at: number): void {
+  setLeadership(term: number | undefined, at: number): void {
     this.#term = term;
-    this.#appended = at;
-    this.ended += this.#sessions.size;
+    this.#appendedPosition = at;
+    this.sessionsEnded += this.#sessions.size;
     this.#sessions.clear();
   }
 
-  append(touched: readonly (readonly ItemId[] | undefined)[], commit: () => Committed): void {
-    this.#appended += touched.length;
+  append(touched: readonly (readonly ItemId[] | undefined)[], commit: () => CommittedEntry): void {
+    this.#appendedPosition += touched.length;
     const index = ++this.#index;
     this.#entries.push({ index, commit });
     const all = touched.includes(undefined);
     const items = touched.flatMap((ids) => ids ?? []);
     const scope: InvalidationScope = all ? { kind: "all" } : { kind: "items", items };
-    const invalidation = { index: logIndex(index), position: position(this.#appended), scope };
+    const invalidation = { index: logIndex(index), position: position(this.#appendedPosition), scope };
     for (const connection of this.#sessions.keys()) connection.send(serviceFrames.invalidation, invalidation);
-    this.#commitWhatMayBe();
+    this.#commitAcknowledgedEntries();
   }
 
   frame(connection: Connection, kind: number, body: ByteReader): void {
     switch (kind) {
       case serviceFrames.leaseRequest.kind: {
         const { request, session } = serviceFrames.leaseRequest.read(body);
-        this.#requested(connection, request, session);
+        this.#handleLeaseRequest(connection, request, session);
         return;
       }
       case serviceFrames.acknowledgement.kind: {
@@ -95,18 +95,18 @@ export class FakeLeases {
           this.leave(connection);
         break;
     }
-    this.#commitWhatMayBe();
+    this.#commitAcknowledgedEntries();
   }
 
   /** Discards the entries that are not applied yet, as happens when a leader is deposed. */
-  forget(): void {
+  discardUncommitted(): void {
     this.#entries = [];
   }
 
   /** Ends the connection's lease session without waiting for the lease to expire. */
   leave(connection: Connection): void {
-    if (this.#sessions.delete(connection)) this.ended++;
-    this.#commitWhatMayBe();
+    if (this.#sessions.delete(connection)) this.sessionsEnded++;
+    this.#commitAcknowledgedEntries();
   }
 
   recall(): void {
@@ -114,12 +114,12 @@ export class FakeLeases {
       connection.send(serviceFrames.leaseRecall, { session });
   }
 
-  #requested(connection: Connection, request: number, session: number): void {
+  #handleLeaseRequest(connection: Connection, request: number, session: number): void {
     this.requests++;
     if (this.#term === undefined || this.remainingMs === 0) return;
     let held = this.#sessions.get(connection);
     if (held === undefined || held.number !== session) {
-      held = { number: ++this.begun, acknowledged: this.#index };
+      held = { number: ++this.sessionsBegun, acknowledged: this.#index };
       this.#sessions.set(connection, held);
     }
     const grant = {
@@ -127,19 +127,19 @@ export class FakeLeases {
       term: term(this.#term),
       session: held.number,
       remainingMs: this.remainingMs,
-      start: position(this.#appended),
+      start: position(this.#appendedPosition),
     };
     connection.send(serviceFrames.leaseGrant, grant);
   }
 
-  #commitWhatMayBe(): void {
+  #commitAcknowledgedEntries(): void {
     for (;;) {
       const [entry] = this.#entries;
-      if (entry === undefined || !this.#commits) return;
+      if (entry === undefined || !this.#commitsEntries) return;
       for (const { acknowledged } of this.#sessions.values()) if (acknowledged < entry.index) return;
       this.#entries.shift();
       const { position: at, items } = entry.commit();
-      if (!this.pushes) continue;
+      if (!this.pushesRows) continue;
       const rows = new ByteWriter();
       rows.varint(items.length);
       for (const row of items) itemsTable.row.write(rows, row);

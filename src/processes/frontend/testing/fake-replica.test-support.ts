@@ -8,11 +8,11 @@ import { readItemRows } from "../../../api/http/reads/decoding.ts";
 import type { Command } from "../../../app/schema.ts";
 import {
   apply,
+  commandsProposedWithTick,
   decodeCommand,
   emptyMarket,
   encodeReply,
   latestRules,
-  proposedWithTick,
   schema,
 } from "../../../app/schema.ts";
 import type { HoldRow } from "../../../features/holds/tables.ts";
@@ -34,13 +34,13 @@ import {
   type Term,
 } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
-import { erasuresIn, journalWithout, withoutCustomer } from "../../../market/changes/erased-rows.ts";
+import { eraseFromJournalRow, erasuresIn, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
 import { lookUpByCleanName, lookUpItem } from "../../../market/items/item-table.ts";
 import { RevenueReportBuilder, revenueReport } from "../../../market/revenue/revenue-report.ts";
 import { RevenueSums } from "../../../market/revenue/revenue-sums.ts";
-import { changesPage, sourcesOfOrder } from "../../../market/state/changes-page.ts";
+import { buildChangesPage, sourcesOfOrder } from "../../../market/state/changes-page.ts";
 import { itemRow, rowsOf } from "../../../market/state/market.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
@@ -53,7 +53,7 @@ import { isItemQuery, readRequests } from "../../../protocol/reads/read-request.
 import type { GateNotice } from "../../../protocol/service.ts";
 import {
   latestProtocol,
-  openGate,
+  openGateNotice,
   type ReadReply,
   type RulesNotice,
   type Submission,
@@ -63,7 +63,7 @@ import {
 import { matchesFilter } from "../../../storage/store/order-matches.ts";
 import { OrdersPageBuilder } from "../../../storage/store/orders-page.ts";
 import { orderFilter } from "../../replica/order-filter.ts";
-import { type Committed, FakeLeases } from "./fake-leases.test-support.ts";
+import { type CommittedEntry, FakeLeases } from "./fake-leases.test-support.ts";
 
 /** The market that the fake replicas share, including the rows that a store would hold. */
 export class FakeMarket {
@@ -73,13 +73,13 @@ export class FakeMarket {
   readonly #journal: JournalRow[] = [];
   /** Every version of each hold, with the position at which that version took effect. */
   #holds: { readonly since: Position; readonly hold: HoldRow }[] = [];
-  readonly #known = new StoredRowCache(schema);
+  readonly #storedRows = new StoredRowCache(schema);
   /** The maximum number of rows per answer. Tests lower it to simulate a page that does not fit into one answer. */
   rowsMax = Number.POSITIVE_INFINITY;
   /** How often each command was received, keyed by its encoding. */
-  readonly seen = new Map<string, number>();
+  readonly commandCounts = new Map<string, number>();
   /** Callbacks that run after each batch of submitted commands is applied. */
-  readonly applied = new Set<() => void>();
+  readonly appliedListeners = new Set<() => void>();
 
   constructor(definition: MarketDefinition, rules: number = latestRules) {
     this.#apply([{ kind: "found", rules, definition }]);
@@ -89,7 +89,7 @@ export class FakeMarket {
    * Upgrades the market to the latest rules version. Front-ends learn of this only from a replica's next leadership
    * notice.
    */
-  adopt(): void {
+  adoptLatestRules(): void {
     this.#apply([{ kind: "adopt-rules", version: latestRules }]);
   }
 
@@ -100,7 +100,7 @@ export class FakeMarket {
   tick(seconds = 1): void {
     for (let left = seconds; left > 0; left--) {
       this.wallClock += 1_000;
-      this.#apply([{ kind: "tick" }, ...proposedWithTick(this.#market)]);
+      this.#apply([{ kind: "tick" }, ...commandsProposedWithTick(this.#market)]);
     }
   }
 
@@ -115,11 +115,11 @@ export class FakeMarket {
   }
 
   /** The maximum number of rows scanned for one page of orders or changes. The page reports where the scan stopped. */
-  looksAt = Number.POSITIVE_INFINITY;
+  scannedRowsMax = Number.POSITIVE_INFINITY;
   wallClock = 1_767_225_600_000;
 
   get gate(): GateNotice {
-    return schema.gate?.state(this.#market) ?? openGate;
+    return schema.gate?.state(this.#market) ?? openGateNotice;
   }
 
   get webhooks(): readonly WebhookRow[] {
@@ -135,26 +135,27 @@ export class FakeMarket {
   }
 
   #apply(commands: Parameters<typeof apply>[1]["commands"]) {
-    const { replies, rows, items } = apply(this.#market, { at: this.wallClock, commands }, this.#known);
+    const { replies, rows, items } = apply(this.#market, { at: this.wallClock, commands }, this.#storedRows);
     this.#orders.push(...rows.orders);
     this.#cancellations.push(...rows.cancellations);
     this.#journal.push(...rows.journal);
     for (const { orders, rows: erased } of erasuresIn(rows.journal)) {
       for (const number of orders)
         this.#orders[number] = withoutCustomer(present(this.#orders[number], `order ${number}`));
-      for (const [i, row] of this.#journal.entries()) this.#journal[i] = journalWithout(schema, row, erased);
+      for (const [i, row] of this.#journal.entries())
+        this.#journal[i] = eraseFromJournalRow(schema, row, erased);
     }
     const holds = rows.tables.find(({ table: name }) => name === holdsTable.name) as
       | TableChanges<HoldRow>
       | undefined;
     this.#holds = this.#holds.filter(({ hold }) => !holds?.removed.some(([at]) => at === hold.position));
     this.#holds.push(...(holds?.rows ?? []).map((hold) => ({ since: this.position, hold })));
-    this.#known.remember(rows);
+    this.#storedRows.remember(rows);
     return { replies, items };
   }
 
   /** The items that `command` may change, or `undefined` if they cannot be listed. */
-  touched(command: Command): readonly ItemId[] | undefined {
+  affectedItems(command: Command): readonly ItemId[] | undefined {
     if (command.kind === "open-session" || command.kind === "acknowledge") return [];
     if (command.kind !== "place") return undefined;
     return command.lines.flatMap(({ item }) => lookUpItem(this.#market, item)?.id ?? []);
@@ -166,10 +167,10 @@ export class FakeMarket {
   } {
     for (const command of commands) {
       const text = Buffer.from(command).toString("hex");
-      this.seen.set(text, (this.seen.get(text) ?? 0) + 1);
+      this.commandCounts.set(text, (this.commandCounts.get(text) ?? 0) + 1);
     }
     const { replies, items } = this.#apply(commands.map(decodeCommand));
-    for (const applied of this.applied) applied();
+    for (const applied of this.appliedListeners) applied();
     return { replies: replies.map(encodeReply), items };
   }
 
@@ -194,15 +195,18 @@ export class FakeMarket {
     switch (query.kind) {
       case "order":
         return write(
-          this.#states(this.#orders.slice(query.number, query.number + 1), at),
+          this.#orderStates(this.#orders.slice(query.number, query.number + 1), at),
           orderStateRow.write,
         );
       case "orders": {
         const { after = -1, before = this.#orders.length, withinMs } = query;
-        const next = Math.min(before, this.#orders.length) - this.looksAt;
+        const next = Math.min(before, this.#orders.length) - this.scannedRowsMax;
         if (withinMs === undefined || next <= after + 1)
-          return write(this.#states(this.#list(query), at), orderStateRow.write);
-        const page = write(this.#states(this.#list({ ...query, after: next - 1 }), at), orderStateRow.write);
+          return write(this.#orderStates(this.#listOrders(query), at), orderStateRow.write);
+        const page = write(
+          this.#orderStates(this.#listOrders({ ...query, after: next - 1 }), at),
+          orderStateRow.write,
+        );
         return { ...page, more: true, next };
       }
       case "hold": {
@@ -213,19 +217,19 @@ export class FakeMarket {
       }
       case "sales-report": {
         const [sums, report] = [new RevenueSums(), new RevenueReportBuilder(query.bounds)];
-        for (const state of this.#states(this.#orders, at)) sums.addState(state);
+        for (const state of this.#orderStates(this.#orders, at)) sums.addOrderWithHistory(state);
         report.add(sums);
         return write(
-          [report.finish(at, (id) => present(this.#item(id)[0], "an item").name)],
+          [report.finish(at, (id) => present(this.#findItemRows(id)[0], "an item").name)],
           revenueReport.write,
         );
       }
       case "changes":
         if (query.order !== undefined && query.order >= this.#orders.length)
           return write([], itemsTable.row.write);
-        return query.item !== undefined && this.#item(query.item).length === 0
+        return query.item !== undefined && this.#findItemRows(query.item).length === 0
           ? write([], itemsTable.row.write)
-          : { ...this.#changes(query, at), more: false };
+          : { ...this.#changesPage(query, at), more: false };
       default: {
         const kind = present(
           schema.queries.find(({ name }) => name === query.kind),
@@ -236,12 +240,12 @@ export class FakeMarket {
     }
   }
 
-  #changes(query: Extract<Query, { kind: "changes" }>, through: Position) {
+  #changesPage(query: Extract<Query, { kind: "changes" }>, through: Position) {
     const after = position(query.after);
     const isNew = (row: { readonly position: Position }): boolean => row.position > after;
-    const item = query.item === undefined ? undefined : this.#item(query.item)[0]?.id;
+    const item = query.item === undefined ? undefined : this.#findItemRows(query.item)[0]?.id;
     let rows = 0;
-    return changesPage(
+    return buildChangesPage(
       schema,
       {
         after,
@@ -252,27 +256,27 @@ export class FakeMarket {
         ...(query.key && { key: query.key }),
       },
       query.order !== undefined
-        ? sourcesOfOrder(present(this.#known.order(query.order), "the order"), after, (at) =>
+        ? sourcesOfOrder(present(this.#storedRows.order(query.order), "the order"), after, (at) =>
             this.#journal.find((row) => row.position === at),
           )
         : {
             orders: this.#orders.filter(isNew),
             cancellations: this.#cancellations.filter(isNew),
             journal: this.#journal.filter(isNew),
-            orderOf: ({ order }) => present(this.#known.order(order), `order ${order}`),
+            orderOf: ({ order }) => present(this.#storedRows.order(order), `order ${order}`),
           },
-      () => ++rows >= this.looksAt,
+      () => ++rows >= this.scannedRowsMax,
     );
   }
 
-  #states(orders: readonly OrderRow[], at: Position): readonly OrderState[] {
+  #orderStates(orders: readonly OrderRow[], at: Position): readonly OrderState[] {
     return orders.map((order) => {
-      const state = present(this.#known.order(order.number), `order ${order.number}`);
+      const state = present(this.#storedRows.order(order.number), `order ${order.number}`);
       return { order, ...changesAsOf(state, at) };
     });
   }
 
-  #item(item: string | number): ItemRow[] {
+  #findItemRows(item: string | number): ItemRow[] {
     const reference =
       typeof item === "number"
         ? ({ kind: "id", id: itemId(item) } as const)
@@ -281,13 +285,13 @@ export class FakeMarket {
     return found === undefined ? [] : [itemRow(found)];
   }
 
-  #list(query: Extract<Query, { kind: "orders" }>): OrderRow[] {
+  #listOrders(query: Extract<Query, { kind: "orders" }>): OrderRow[] {
     const filter = orderFilter(this.#market, query);
     if (filter === undefined) return [];
     const page = new OrdersPageBuilder(filter);
     for (const order of this.#orders.toReversed())
       if (page.count < filter.limit && matchesFilter(order, filter))
-        page.add(order, present(this.#known.order(order.number), "an order"));
+        page.add(order, present(this.#storedRows.order(order.number), "an order"));
     const found = new Set(page.complete().numbers);
     return this.#orders.filter(({ number }) => found.has(number)).reverse();
   }
@@ -306,17 +310,17 @@ export class FakeReplica {
   /**
    * If true, the replica applies submissions but never answers them, like a leader that crashes just after committing.
    */
-  mute = false;
+  dropsReplies = false;
   /** If true, the replica answers only stale reads, as if it were partitioned or still copying the state. */
   lags = false;
   /** If set, the replica acts as if it had applied the log only up to this position when it returns orders and holds. */
-  standsAt: Position | undefined;
+  laggingPosition: Position | undefined;
   /** If true, the replica has no market yet, and refuses every query. */
-  empty = false;
+  hasNoMarket = false;
   /** If set, the replica refuses every submission with this code. */
   refusal: FailureCode | undefined;
   /** Selects the commands whose replies are corrupted. */
-  spoils: (command: Command) => boolean = () => false;
+  corruptsReplyTo: (command: Command) => boolean = () => false;
   /** The lease protocol of this replica. It grants leases only while the replica is the leader. */
   readonly leases = new FakeLeases();
   /** The number of submissions received, regardless of their outcome. */
@@ -326,9 +330,9 @@ export class FakeReplica {
   lists = 0;
   /** If true, queries for lists of orders stay unanswered until the test calls `releaseLists`. */
   holdsLists = false;
-  readonly #held: (() => void)[] = [];
+  readonly #heldListAnswers: (() => void)[] = [];
   /** The number of read requests that asked for the latest state, which only a leader can confirm (a barrier). */
-  barriers = 0;
+  barrierCount = 0;
 
   constructor(market: FakeMarket, cluster: string) {
     this.#market = market;
@@ -342,11 +346,11 @@ export class FakeReplica {
         frame: (kind, body) => {
           if (kind === helloFrame.kind) {
             readHello(body, this.#cluster);
-            this.#notify(connection);
+            this.#sendLeadershipNotice(connection);
           } else if (kind === serviceFrames.submissions.kind) {
-            this.#submitted(connection, serviceFrames.submissions.read(body));
+            this.#handleSubmissions(connection, serviceFrames.submissions.read(body));
           } else if (kind === readRequests.kind) {
-            this.#asked(connection, readRequests.read(body));
+            this.#handleReads(connection, readRequests.read(body));
           } else if (
             kind !== serviceFrames.knownRules.kind &&
             kind !== serviceFrames.wake.kind &&
@@ -368,18 +372,18 @@ export class FakeReplica {
   /** Sets this replica's view of the term and the leader, and notifies every connected front-end. */
   lead(term: number, leader: number | undefined, leading: boolean): void {
     this.#notice = { term, leader, leading };
-    this.leases.reign(leading ? term : undefined, this.#market.position);
-    for (const connection of this.#connections) this.#notify(connection);
+    this.leases.setLeadership(leading ? term : undefined, this.#market.position);
+    for (const connection of this.#connections) this.#sendLeadershipNotice(connection);
   }
 
   /** The number of withheld answers to list queries. See `holdsLists`. */
   get heldLists(): number {
-    return this.#held.length;
+    return this.#heldListAnswers.length;
   }
 
   releaseLists(): void {
     this.holdsLists = false;
-    for (const answer of this.#held.splice(0)) answer();
+    for (const answer of this.#heldListAnswers.splice(0)) answer();
   }
 
   /** Closes all current connections. The replica keeps accepting new ones. */
@@ -391,7 +395,7 @@ export class FakeReplica {
     await this.#listener?.close();
   }
 
-  #notify(connection: Connection): void {
+  #sendLeadershipNotice(connection: Connection): void {
     const { term, leader, leading } = this.#notice;
     const { rules, gate } = this.#market;
     const notice = {
@@ -406,7 +410,7 @@ export class FakeReplica {
     connection.send(serviceFrames.leadership, notice);
   }
 
-  #submitted(connection: Connection, submissions: readonly Submission[]): void {
+  #handleSubmissions(connection: Connection, submissions: readonly Submission[]): void {
     this.submissions += submissions.length;
     if (this.silent) return;
     const code = this.refusal ?? (this.#notice.leading ? undefined : "not-leader");
@@ -418,53 +422,53 @@ export class FakeReplica {
       return;
     }
     this.leases.append(
-      submissions.map(({ command }) => this.#market.touched(decodeCommand(command))),
+      submissions.map(({ command }) => this.#market.affectedItems(decodeCommand(command))),
       () => this.#commit(connection, submissions),
     );
   }
 
-  #commit(connection: Connection, submissions: readonly Submission[]): Committed {
+  #commit(connection: Connection, submissions: readonly Submission[]): CommittedEntry {
     const hadWebhooks = this.#market.webhooks.length > 0;
     const { changed } = this.#market.gate;
     const { replies, items } = this.#market.submit(submissions.map(({ command }) => command));
     if (hadWebhooks !== this.#market.webhooks.length > 0 || changed !== this.#market.gate.changed)
-      for (const each of this.#connections) this.#notify(each);
+      for (const each of this.#connections) this.#sendLeadershipNotice(each);
     const committed = { position: this.#market.position, items };
-    if (this.mute) return committed;
+    if (this.dropsReplies) return committed;
     const results = submissions.map(({ correlationId, command }, i): SubmissionOutcome => {
       const reply = replies[i] as Uint8Array;
       return {
         kind: "reply",
         correlationId,
-        reply: this.spoils(decodeCommand(command)) ? reply.subarray(1) : reply,
+        reply: this.corruptsReplyTo(decodeCommand(command)) ? reply.subarray(1) : reply,
       };
     });
     connection.send(serviceFrames.outcomes, results);
     return committed;
   }
 
-  #asked(connection: Connection, questions: readonly ReadRequest[]): void {
+  #handleReads(connection: Connection, questions: readonly ReadRequest[]): void {
     const lists = questions.filter(({ query }) => query.kind === "orders");
     if (this.holdsLists && lists.length > 0) {
-      this.#held.push(() => this.#answer(connection, lists));
-      this.#answer(
+      this.#heldListAnswers.push(() => this.#answerReads(connection, lists));
+      this.#answerReads(
         connection,
         questions.filter((question) => !lists.includes(question)),
       );
-    } else this.#answer(connection, questions);
+    } else this.#answerReads(connection, questions);
   }
 
-  #answer(connection: Connection, questions: readonly ReadRequest[]): void {
+  #answerReads(connection: Connection, questions: readonly ReadRequest[]): void {
     this.questions += questions.length;
     this.lists += questions.filter(({ query }) => query.kind === "orders").length;
-    this.barriers += questions.filter(({ freshness }) => freshness.kind === "latest").length;
+    this.barrierCount += questions.filter(({ freshness }) => freshness.kind === "latest").length;
     if (this.silent) return;
     const answered = this.lags ? questions.filter(({ freshness }) => freshness.kind === "stale") : questions;
     const answers = answered.map(({ correlationId, freshness, query }): ReadReply => {
-      if (this.empty) return { kind: "failed", correlationId, code: "unavailable" };
+      if (this.hasNoMarket) return { kind: "failed", correlationId, code: "unavailable" };
       if (freshness.kind === "latest" && !this.#notice.leading)
         return { kind: "failed", correlationId, code: "not-leader" };
-      const position = this.standsAt ?? this.#market.position;
+      const position = this.laggingPosition ?? this.#market.position;
       if (freshness.kind === "at-least" && freshness.position > position)
         return { kind: "failed", correlationId, code: "unavailable" };
       return { kind: "rows", correlationId, position, ...this.#market.rows(query, position) };

@@ -28,7 +28,7 @@ export async function until(what: string, holds: () => boolean): Promise<void> {
   }
 }
 
-function addresses(kind: string, ports: readonly number[]): readonly ServiceAddress[] {
+function serviceAddresses(kind: string, ports: readonly number[]): readonly ServiceAddress[] {
   return ports.map((port, i) => ({ id: i + 1, name: `${kind}-${i + 1}`, host: "127.0.0.1", port }));
 }
 
@@ -112,7 +112,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
   const requests: RequestRecord[] = [];
   const url = `http://127.0.0.1:${port}`;
   const client: Pick<World, "get" | "post"> = {
-    get: (path, init) => call(url + path, init),
+    get: (path, init) => fetchAnswer(url + path, init),
     post: (path, body, headers) => post(url + path, body, headers),
   };
   let setDraining: World["setDraining"] = () => {};
@@ -122,8 +122,8 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
       name: "frontend-1",
       id: 1,
       cluster,
-      orders: addresses("order", ports),
-      catalogs: addresses("catalog", catalogPorts),
+      orders: serviceAddresses("order", ports),
+      catalogs: serviceAddresses("catalog", catalogPorts),
       cache: options.cache ?? 0,
       listen: { host: "127.0.0.1", port },
       market: stocks,
@@ -186,21 +186,21 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
  * Resolves when the front-end has told the market to forget the reply for this idempotency key, which the front-end
  * generated. From then on the key is expired.
  */
-export async function acknowledged({ market }: World, key: string): Promise<void> {
+export async function untilKeyExpired({ market }: World, key: string): Promise<void> {
   const [, session, first, count = 1] = key
     .replace(/-[^-]*$/, "")
     .split("-")
     .map(Number);
   assert.ok(session !== undefined && first !== undefined);
   await until(`the acknowledgement of ${key}`, () =>
-    [...market.seen.keys()].some((bytes) => {
+    [...market.commandCounts.keys()].some((bytes) => {
       const command = decodeCommand(Buffer.from(bytes, "hex"));
       return command.kind === "acknowledge" && command.session === session && command.below >= first + count;
     }),
   );
 }
 
-export interface Data {
+export interface ReplyData {
   readonly number: number;
   readonly order_number: number;
   readonly transaction_number: number;
@@ -227,7 +227,7 @@ export interface Data {
   readonly held: number;
   readonly volume: number;
   /** The result of one order of a batch. */
-  readonly data?: Data;
+  readonly data?: ReplyData;
   readonly error?: { readonly reason: string };
 }
 
@@ -236,27 +236,27 @@ export interface Answer {
   readonly headers: Headers;
   readonly body: {
     /** The reply's data, typed with all fields that tests read. An array is available as `list`. */
-    readonly data: Data;
-    readonly list: readonly Data[];
+    readonly data: ReplyData;
+    readonly list: readonly ReplyData[];
     readonly error?: { readonly code: number; readonly reason: string; readonly message: string };
     readonly next?: string;
   };
 }
 
-export async function call(url: string, init?: RequestInit): Promise<Answer> {
+export async function fetchAnswer(url: string, init?: RequestInit): Promise<Answer> {
   const response = await fetch(url, init);
   const text = await response.text();
   assert.ok(text.endsWith("}\n"), `no whole line of JSON: ${text.slice(-100)}`);
   // No reply may be cacheable, because an HTTP cache cannot know when stock changes.
   assert.equal(response.headers.get("cache-control"), "no-store");
   const body = JSON.parse(text) as Omit<Answer["body"], "list">;
-  const list = Array.isArray(body.data) ? (body.data as readonly Data[]) : [];
+  const list = Array.isArray(body.data) ? (body.data as readonly ReplyData[]) : [];
   return { status: response.status, headers: response.headers, body: { ...body, list } };
 }
 
 export function post(url: string, body: unknown, headers: Record<string, string> = {}): Promise<Answer> {
   const text = typeof body === "string" ? body : JSON.stringify(body);
-  return call(url, {
+  return fetchAnswer(url, {
     method: "POST",
     body: text,
     headers: { "content-type": "application/json", ...headers },
@@ -264,7 +264,7 @@ export function post(url: string, body: unknown, headers: Record<string, string>
 }
 
 /** Returns the request headers that carry this idempotency key. */
-export const under = (key: string): Record<string, string> => ({ "idempotency-key": key });
+export const withIdempotencyKey = (key: string): Record<string, string> => ({ "idempotency-key": key });
 
 /** The reply's status, and the reason of its error. */
 export const statusAndReason = ({ status, body }: Answer): readonly [number, string | undefined] => [
@@ -273,7 +273,7 @@ export const statusAndReason = ({ status, body }: Answer): readonly [number, str
 ];
 
 /** Sends raw bytes, and returns everything that the server sends until it closes the connection. */
-export async function raw(port: number, text: string): Promise<string> {
+export async function sendRaw(port: number, text: string): Promise<string> {
   const socket = connect(port, "127.0.0.1");
   socket.write(text);
   let answer = "";

@@ -12,7 +12,7 @@ export interface TestListener extends HttpListener {
  * Opens a listener, and closes it when the test ends. `limits` overrides values of `httpLimits`, but only those that
  * the listener reads while it opens.
  */
-export async function listenerFor(
+export async function openTestListener(
   t: TestContext,
   handlers: Pick<ListenerOptions, "answer"> & Partial<ListenerOptions>,
   limits: Partial<Record<keyof typeof httpLimits, number>> = {},

@@ -45,6 +45,6 @@ export async function shopFor(t: TestContext, options?: WorldOptions) {
 }
 
 /** Builds a request body with one order line for each item name and quantity. */
-export const linesOf = (units: Record<string, number>) => ({
+export const bodyWithLines = (units: Record<string, number>) => ({
   lines: Object.entries(units).map(([name, quantity]) => ({ name, quantity })),
 });

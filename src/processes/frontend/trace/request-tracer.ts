@@ -7,7 +7,12 @@ import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { ProcessHost, RequestRecord } from "../../../protocol/process.ts";
-import { excerpt, type ReadSummary, type TracedRequest, traceId } from "../../../protocol/request-events.ts";
+import {
+  type ReadSummary,
+  type TracedRequest,
+  takeExcerpt,
+  traceId,
+} from "../../../protocol/request-events.ts";
 import {
   type CachedValue,
   type CacheKey,
@@ -46,7 +51,7 @@ function createSampler(now: () => number): () => boolean {
  * Summarises a cached item or page for a trace. A page's topic is taken from one of its rows, so that traces show the
  * market's text and never text from a client.
  */
-function summaryOf({ key, content: { rows } }: CachedValue): ReadSummary {
+function summarizeCachedValue({ key, content: { rows } }: CachedValue): ReadSummary {
   const [row] = rows;
   if (typeof key === "number" && row !== undefined) return { name: row.name, quantity: row.quantity };
   return {
@@ -70,10 +75,10 @@ export class RequestTracer implements CacheObserver {
   readonly #samplesRequest: () => boolean;
   readonly #samplesCacheChange: () => boolean;
   /** Maps a newly cached value to the values that were evicted to make room for it. */
-  readonly #evicted = new WeakMap<ItemReadResult, readonly CachedValue[]>();
-  #traced = 0;
-  #skipped = 0;
-  #reportedMs = 0;
+  readonly #evictedByContent = new WeakMap<ItemReadResult, readonly CachedValue[]>();
+  #tracedCount = 0;
+  #skippedCount = 0;
+  #lastSkipReportMs = 0;
   /**
    * The position of the last cache invalidation that was traced. Only the refill at that same position is traced too.
    */
@@ -96,10 +101,10 @@ export class RequestTracer implements CacheObserver {
   begin(): TracedRequest | undefined {
     if (!this.isActive) return undefined;
     if (!this.#samplesRequest()) {
-      this.#skipped++;
+      this.#skippedCount++;
       return undefined;
     }
-    const number = ++this.#traced;
+    const number = ++this.#tracedCount;
     const request = traceId(this.#host.name, number);
     const trace: TracedRequest = { number, step: (step) => this.#host.process.emit({ ...step, request }) };
     trace.step({ kind: "request-received" });
@@ -126,16 +131,18 @@ export class RequestTracer implements CacheObserver {
     key: CacheKey | undefined,
     content: ItemReadResult,
   ): void {
-    const found = key === undefined ? undefined : summaryOf({ key, content });
+    const found = key === undefined ? undefined : summarizeCachedValue({ key, content });
     if (cache === "hit") return trace.step({ kind: "items-read", cache, found });
     trace.step({ kind: "items-read", cache, found, from: content.from });
-    const evicted = this.#evicted.get(content);
-    this.#evicted.delete(content);
-    return evicted && trace.step({ kind: "cache-evicted", replies: excerpt(evicted, summaryOf) });
+    const evicted = this.#evictedByContent.get(content);
+    this.#evictedByContent.delete(content);
+    return (
+      evicted && trace.step({ kind: "cache-evicted", replies: takeExcerpt(evicted, summarizeCachedValue) })
+    );
   }
 
   evicted(values: readonly CachedValue[], by: ItemReadResult): void {
-    this.#evicted.set(by, values);
+    this.#evictedByContent.set(by, values);
   }
 
   invalidated(position: Position, values: readonly CachedValue[]): void {
@@ -143,12 +150,20 @@ export class RequestTracer implements CacheObserver {
     // request that another front-end traces.
     if (!this.#host.hasTracedCommands() && !this.#samplesCacheChange()) return;
     this.#invalidatedAt = position;
-    this.#host.process.emit({ kind: "cache-invalidated", position, replies: excerpt(values, summaryOf) });
+    this.#host.process.emit({
+      kind: "cache-invalidated",
+      position,
+      replies: takeExcerpt(values, summarizeCachedValue),
+    });
   }
 
   refilled(position: Position, values: readonly CachedValue[]): void {
     if (position === this.#invalidatedAt)
-      this.#host.process.emit({ kind: "cache-refilled", position, replies: excerpt(values, summaryOf) });
+      this.#host.process.emit({
+        kind: "cache-refilled",
+        position,
+        replies: takeExcerpt(values, summarizeCachedValue),
+      });
   }
 
   emptied(): void {
@@ -156,13 +171,13 @@ export class RequestTracer implements CacheObserver {
   }
 
   tick(nowMs: number): void {
-    if (this.#skipped === 0 || nowMs - this.#reportedMs < reportSkippedEveryMs) return;
+    if (this.#skippedCount === 0 || nowMs - this.#lastSkipReportMs < reportSkippedEveryMs) return;
     this.#host.process.emit({
       kind: "requests-skipped",
-      skipped: this.#skipped,
+      skipped: this.#skippedCount,
       perSecond: traceLimits.perSecond,
     });
-    this.#skipped = 0;
-    this.#reportedMs = nowMs;
+    this.#skippedCount = 0;
+    this.#lastSkipReportMs = nowMs;
   }
 }

@@ -101,7 +101,7 @@ test("batch throttling stops when single writes stop", async () => {
   const { clock, changes, window } = createWindow();
   const batch = window.begin(3 * partWork, 0);
   changes.submitted(0);
-  changes.answered(0, pacingLimits.alwaysSlowMs);
+  changes.recordLatency(0, pacingLimits.alwaysSlowMs);
   let entered = 0;
   const enter = (): void => void window.reserve(partWork).then(() => entered++);
   enter();
@@ -169,7 +169,7 @@ test("single-part batches are not throttled while single writes stay fast", asyn
   const world = createWindow();
   const submitOne = () => submitParts(world, world.window.begin(partWork, world.clock.nowMs), 10);
   assert.deepEqual([await submitOne(), await submitOne()], [[0], [10]]);
-  world.changes.answered(20, pacingLimits.alwaysSlowMs);
+  world.changes.recordLatency(20, pacingLimits.alwaysSlowMs);
   assert.deepEqual([await submitOne(), await submitOne()], [[20], [30 + 10 * pacingLimits.pauseFactor]]);
 });
 

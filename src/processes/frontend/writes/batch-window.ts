@@ -25,7 +25,7 @@ export interface BatchWindowHost {
  * Returns the deadline of a batch whose request arrived at `startedMs`, and whose body left the queue at `turnMs`. Time
  * in the queue extends the deadline, up to a limit.
  */
-function deadlineOf(startedMs: number, turnMs: number): number {
+function batchDeadlineMs(startedMs: number, turnMs: number): number {
   return Math.min(turnMs, startedMs + batchLimits.queuedMsMax) + orderTimes.deadlineMs;
 }
 
@@ -43,7 +43,7 @@ export class BatchWindow implements BatchScheduler {
   /** The total work (estimated cost to apply) of all batches that have begun and are not answered yet. */
   #admittedWork = 0;
   readonly #batches = new Set<AdmittedBatch>();
-  readonly #waiting: { readonly work: number; readonly admit: () => void }[] = [];
+  readonly #waitingParts: { readonly work: number; readonly admit: () => void }[] = [];
   #hurriesUntilMs = 0;
   #lastUnansweredMs = Number.NEGATIVE_INFINITY;
 
@@ -51,7 +51,7 @@ export class BatchWindow implements BatchScheduler {
     this.#host = host;
     this.#pacer = new Pacer(host.changeMonitor, {
       concurrent: batchLimits.windowWork,
-      unfinished: (nowMs) => this.#unfinished(nowMs),
+      unfinished: (nowMs) => this.#listUnfinishedWork(nowMs),
     });
   }
 
@@ -77,7 +77,7 @@ export class BatchWindow implements BatchScheduler {
   }
 
   deadline(startedMs: number, turnMs: number): number {
-    return deadlineOf(startedMs, this.#lastUnansweredMs >= startedMs ? startedMs : turnMs);
+    return batchDeadlineMs(startedMs, this.#lastUnansweredMs >= startedMs ? startedMs : turnMs);
   }
 
   begin(work: number, startedMs: number, turnMs: number = startedMs): AdmittedBatch {
@@ -108,7 +108,7 @@ export class BatchWindow implements BatchScheduler {
 
   reserve(work: number): Promise<void> {
     return new Promise((resolve) => {
-      this.#waiting.push({ work, admit: resolve });
+      this.#waitingParts.push({ work, admit: resolve });
       this.tick(this.#host.now());
     });
   }
@@ -116,17 +116,17 @@ export class BatchWindow implements BatchScheduler {
   release(batch: AdmittedBatch, work: number): void {
     const nowMs = this.#host.now();
     batch.unfinishedWork -= work;
-    if (batch.work > batchLimits.partWork) this.#host.changeMonitor.heavyWorkRuns(nowMs);
-    this.#pacer.ended(nowMs, work);
+    if (batch.work > batchLimits.partWork) this.#host.changeMonitor.recordHeavyWork(nowMs);
+    this.#pacer.recordStepEnd(nowMs, work);
     this.tick(nowMs);
   }
 
   /** Admits the waiting batch parts that the pacer allows to start now. Call this every few milliseconds. */
   tick(nowMs: number): void {
     while (this.#pacer.mayStart(nowMs)) {
-      const next = this.#waiting.shift();
+      const next = this.#waitingParts.shift();
       if (next === undefined) return;
-      this.#pacer.started(nowMs, next.work);
+      this.#pacer.recordStepStart(nowMs, next.work);
       next.admit();
     }
   }
@@ -135,7 +135,7 @@ export class BatchWindow implements BatchScheduler {
    * Lists the remaining batch work and its deadlines, for the pacer. Batches in progress take turns and finish at about
    * the same time, so they are listed as one entry.
    */
-  #unfinished(nowMs: number): readonly UnfinishedWork[] {
+  #listUnfinishedWork(nowMs: number): readonly UnfinishedWork[] {
     const begun = [...this.#batches].filter(({ unfinishedWork }) => unfinishedWork > 0);
     const queue = [
       {
@@ -146,10 +146,10 @@ export class BatchWindow implements BatchScheduler {
       ...this.#host.waitingBodies().map(({ bytes, startedMs }) => ({
         work: estimateWork(bytes),
         startedMs,
-        deadlineMs: deadlineOf(startedMs, Number.POSITIVE_INFINITY),
+        deadlineMs: batchDeadlineMs(startedMs, Number.POSITIVE_INFINITY),
       })),
     ];
     if (nowMs >= this.#hurriesUntilMs) return queue;
-    return queue.map((each) => ({ ...each, deadlineMs: deadlineOf(each.startedMs, each.startedMs) }));
+    return queue.map((each) => ({ ...each, deadlineMs: batchDeadlineMs(each.startedMs, each.startedMs) }));
   }
 }

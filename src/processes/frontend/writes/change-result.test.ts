@@ -10,19 +10,20 @@ import { sessionId } from "../../../lib/units.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import {
   type Answer,
-  acknowledged,
   shareWorld,
   statusAndReason,
-  under,
   until,
+  untilKeyExpired,
+  withIdempotencyKey,
   worldFor,
 } from "../testing/fake-world.test-support.ts";
 import { Session } from "./session.ts";
 
-const fish = { name: "FishCo", quantity: 1 };
-const boar = { name: "BoarCo", quantity: 1 };
+const fishOrder = { name: "FishCo", quantity: 1 };
+const boarOrder = { name: "BoarCo", quantity: 1 };
 
-const keyOf = ({ headers }: Answer): string => present(headers.get("idempotency-key"), "the reply's key");
+const idempotencyKeyHeader = ({ headers }: Answer): string =>
+  present(headers.get("idempotency-key"), "the reply's key");
 
 describe("an order", () => {
   const world = shareWorld();
@@ -30,11 +31,11 @@ describe("an order", () => {
   /** Runs `act` while the replica corrupts its replies to orders for BoarCo. */
   async function spoiled<T>(act: () => Promise<T>): Promise<T> {
     const replica = present(world.replicas[0], "the leader");
-    replica.spoils = (command) =>
+    replica.corruptsReplyTo = (command) =>
       command.kind === "place" &&
       command.lines.some(({ item }) => item.kind === "name" && item.name === "BoarCo");
     const result = await act();
-    replica.spoils = () => false;
+    replica.corruptsReplyTo = () => false;
     return result;
   }
 
@@ -48,36 +49,40 @@ describe("an order", () => {
   }
 
   test("whose reply is corrupted fails with 504, and a retry with its idempotency key gets the real reply, even much later", async () => {
-    const orders = [boar, { name: "nix", quantity: 1 }];
-    const unknown = await spoiled(() => world.post("/orders", boar));
+    const orders = [boarOrder, { name: "nix", quantity: 1 }];
+    const unknown = await spoiled(() => world.post("/orders", boarOrder));
     // A generated idempotency key expires at the front-end's next acknowledgement to the market. Wait for one now, so
     // that the keys below stay valid for a full second.
-    await acknowledged(world, keyOf(await world.post("/orders", boar)));
-    const answered = await world.post("/orders", boar);
+    await untilKeyExpired(world, idempotencyKeyHeader(await world.post("/orders", boarOrder)));
+    const answered = await world.post("/orders", boarOrder);
     const batch = await world.post("/orders/batch", { orders });
     assert.deepEqual([unknown.status, answered.status, batch.status], [504, 200, 200]);
     const repeat = () =>
       Promise.all([
-        world.post("/orders", boar, under(keyOf(unknown))),
-        world.post("/orders", boar, under(keyOf(answered))),
-        world.post("/orders/batch", { orders }, under(keyOf(batch))),
+        world.post("/orders", boarOrder, withIdempotencyKey(idempotencyKeyHeader(unknown))),
+        world.post("/orders", boarOrder, withIdempotencyKey(idempotencyKeyHeader(answered))),
+        world.post("/orders/batch", { orders }, withIdempotencyKey(idempotencyKeyHeader(batch))),
       ]);
     const first = await repeat();
     for (const { status, headers } of first)
       assert.deepEqual([status, headers.get("idempotent-replayed")], [200, "true"]);
-    await acknowledged(world, keyOf(await world.post("/orders", boar)));
+    await untilKeyExpired(world, idempotencyKeyHeader(await world.post("/orders", boarOrder)));
     const second = await repeat();
     for (const [i, { body }] of second.entries()) assert.deepEqual(body, first[i]?.body);
     assert.ok(!world.events.some(({ kind }) => kind === "peer-lost"));
   });
 
   test("in a batch with one unknown outcome is replayed unchanged when the batch is retried with its idempotency key", async () => {
-    const orders = [fish, boar, { ...fish, quantity: 2 }];
+    const orders = [fishOrder, boarOrder, { ...fishOrder, quantity: 2 }];
     const first = await spoiled(() => world.post("/orders/batch", { orders }));
     const reasons = ({ body }: Answer) => body.list.map(({ error }) => error?.reason);
     assert.deepEqual(reasons(first), [undefined, "outcome-unknown", undefined]);
-    await acknowledged(world, keyOf(first));
-    const again = await world.post("/orders/batch", { orders }, under(keyOf(first)));
+    await untilKeyExpired(world, idempotencyKeyHeader(first));
+    const again = await world.post(
+      "/orders/batch",
+      { orders },
+      withIdempotencyKey(idempotencyKeyHeader(first)),
+    );
     assert.deepEqual(reasons(again), [undefined, undefined, undefined]);
     for (const i of [0, 2]) assert.deepEqual(again.body.list[i], first.body.list[i]);
   });
@@ -85,25 +90,25 @@ describe("an order", () => {
   test("fails with 503 and no effect if the market has forgotten the front-end's session and the order was sent only once", async () => {
     forgetSession();
     const before = [world.market.orders.length, openSessions().length] as const;
-    const refused = await world.post("/orders", fish);
+    const refused = await world.post("/orders", fishOrder);
     assert.deepEqual([refused.status, refused.headers.get("idempotency-key")], [503, null]);
     assert.equal(world.market.orders.length, before[0]);
     await until("another session", () => openSessions().length > before[1]);
-    assert.equal((await world.post("/orders", fish)).status, 200);
+    assert.equal((await world.post("/orders", fishOrder)).status, 200);
   });
 
   test("fails with 504 if the market has forgotten the front-end's session and an earlier attempt may have been executed", async () => {
     const replica = present(world.replicas[0], "the leader");
     const before = world.market.orders.length;
-    replica.mute = true;
-    const placing = world.post("/orders", fish);
+    replica.dropsReplies = true;
+    const placing = world.post("/orders", fishOrder);
     await until("the order was applied", () => world.market.orders.length > before);
     forgetSession();
-    replica.mute = false;
+    replica.dropsReplies = false;
     replica.disconnect();
     const unknown = await placing;
     assert.equal(unknown.status, 504);
-    assert.match(keyOf(unknown), /^bz-/);
+    assert.match(idempotencyKeyHeader(unknown), /^bz-/);
     assert.equal(world.market.orders.length, before + 1);
   });
 
@@ -136,7 +141,7 @@ test("if the reply to open-session is corrupted, a front-end tries again on the 
   let spoilt = 0;
   const world = await worldFor(t, {
     prepare: (replica) => {
-      replica.spoils = ({ kind }) => kind === "open-session" && spoilt++ === 0;
+      replica.corruptsReplyTo = ({ kind }) => kind === "open-session" && spoilt++ === 0;
     },
   });
   assert.equal(spoilt, 2);
@@ -158,8 +163,8 @@ test("a starting front-end without a leader answers 503, but queues orders that 
         assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
         assert.match(answer.body.error?.message ?? "", /is starting/);
       }
-      assert.equal((await post("/orders", fish)).status, 503);
-      early = post("/orders", fish, under("early"));
+      assert.equal((await post("/orders", fishOrder)).status, 503);
+      early = post("/orders", fishOrder, withIdempotencyKey("early"));
       assert.equal((await get("/livez")).status, 200);
       replica?.lead(2, 1, true);
     },

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { chosenKeyIds } from "../../../api/http/writes/idempotency-keys.ts";
 import { encodeCommand } from "../../../app/schema.ts";
-import { statusAndReason, under, worldFor } from "../testing/fake-world.test-support.ts";
+import { statusAndReason, withIdempotencyKey, worldFor } from "../testing/fake-world.test-support.ts";
 
-const fish = { name: "FishCo", quantity: 1 };
+const fishOrder = { name: "FishCo", quantity: 1 };
 
 test("replies stored for idempotency keys under rules version 1 are still replayed after the market adopts the latest rules", async (t) => {
   const world = await worldFor(t, { rules: 1 });
@@ -21,23 +21,33 @@ test("replies stored for idempotency keys under rules version 1 are still replay
     market.submit([encodeCommand({ kind: "add-item", id: ids(0), item })]);
   }
   const send = async () => [
-    await world.post("/orders", { ...fish, name: "fishco" }, under("one")),
-    await world.post("/orders", fish, under('"quoted"')),
-    await world.post("/orders/batch", { orders: [fish, { ...fish, quantity: 2 }] }, under("many")),
+    await world.post("/orders", { ...fishOrder, name: "fishco" }, withIdempotencyKey("one")),
+    await world.post("/orders", fishOrder, withIdempotencyKey('"quoted"')),
+    await world.post(
+      "/orders/batch",
+      { orders: [fishOrder, { ...fishOrder, quantity: 2 }] },
+      withIdempotencyKey("many"),
+    ),
   ];
   const before = await send();
   assert.equal(before[0]?.body.data.name, "fishco");
-  market.adopt();
+  market.adoptLatestRules();
   replicas[0]?.lead(2, 1, true);
   for (const [i, answer] of (await send()).entries()) {
     assert.deepEqual(answer.body, before[i]?.body);
     assert.equal(answer.headers.get("idempotent-replayed"), "true");
   }
-  assert.deepEqual((await world.post("/orders", fish, under("quoted"))).body, before[1]?.body);
-  assert.equal((await world.post("/orders", { ...fish, quantity: 9 }, under("one"))).status, 422);
+  assert.deepEqual(
+    (await world.post("/orders", fishOrder, withIdempotencyKey("quoted"))).body,
+    before[1]?.body,
+  );
+  assert.equal(
+    (await world.post("/orders", { ...fishOrder, quantity: 9 }, withIdempotencyKey("one"))).status,
+    422,
+  );
   assert.equal(market.orders.length, 4);
   for (const [i, item] of items.entries()) {
-    const again = await world.post("/stocks", item, under(`item-${i}`));
+    const again = await world.post("/stocks", item, withIdempotencyKey(`item-${i}`));
     assert.deepEqual([again.status, again.body.data?.name], [200, item.name]);
     // Without its idempotency key, the same request counts as new, so the name is normalised or refused.
     assert.deepEqual(

@@ -8,18 +8,18 @@ import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
 import { IdempotencyKeys } from "../../../api/http/writes/idempotency-keys.ts";
 import { ChangeMonitor } from "../../../lib/pacing.ts";
-import { statusAndReason, under, until, worldFor } from "../testing/fake-world.test-support.ts";
+import { statusAndReason, until, withIdempotencyKey, worldFor } from "../testing/fake-world.test-support.ts";
 import { BatchWindow } from "./batch-window.ts";
 
-const fish = { name: "FishCo", quantity: 1 };
-const bug = new Error("a planted bug");
+const fishOrder = { name: "FishCo", quantity: 1 };
+const injectedError = new Error("a planted bug");
 
-function fail(): never {
-  throw bug;
+function throwInjectedError(): never {
+  throw injectedError;
 }
 
 /** Collects the exceptions that would end the process. */
-function catchFatal(t: TestContext): readonly unknown[] {
+function captureFatalErrors(t: TestContext): readonly unknown[] {
   const caught: unknown[] = [];
   const runners = process.listeners("unhandledRejection");
   process.removeAllListeners("unhandledRejection");
@@ -31,22 +31,23 @@ function catchFatal(t: TestContext): readonly unknown[] {
   return caught;
 }
 
-const beforeSubmission = (t: TestContext) =>
-  t.mock.method(ChangeMonitor.prototype, "submitted", fail, { times: 1 });
+const injectBugBeforeSubmission = (t: TestContext) =>
+  t.mock.method(ChangeMonitor.prototype, "submitted", throwInjectedError, { times: 1 });
 
 const cases = [
-  ["an order that was not submitted", "/orders", fish, beforeSubmission],
+  ["an order that was not submitted", "/orders", fishOrder, injectBugBeforeSubmission],
   [
     "an order that was placed",
     "/orders",
-    fish,
-    (t: TestContext) => t.mock.method(IdempotencyKeys.prototype, "orderSecret", fail, { times: 1 }),
+    fishOrder,
+    (t: TestContext) =>
+      t.mock.method(IdempotencyKeys.prototype, "orderSecret", throwInjectedError, { times: 1 }),
   ],
   [
     "a batch",
     "/orders/batch",
-    { orders: [fish] },
-    (t: TestContext) => t.mock.method(BatchWindow.prototype, "begin", fail, { times: 1 }),
+    { orders: [fishOrder] },
+    (t: TestContext) => t.mock.method(BatchWindow.prototype, "begin", throwInjectedError, { times: 1 }),
   ],
 ] as const;
 
@@ -54,14 +55,14 @@ for (const [what, path, body, plant] of cases) {
   for (const own of [undefined, "mine"]) {
     test(`the 500 reply for ${what} carries ${own ? "the client's" : "a new"} idempotency key, and a retry with that key places the order only once`, async (t) => {
       const world = await worldFor(t, { token: "secret" });
-      const fatal = catchFatal(t);
+      const fatal = captureFatalErrors(t);
       plant(t);
-      const failed = await world.post(path, body, own === undefined ? {} : under(own));
+      const failed = await world.post(path, body, own === undefined ? {} : withIdempotencyKey(own));
       assert.deepEqual(statusAndReason(failed), [500, "internal"]);
-      assert.deepEqual(fatal, [bug]);
+      assert.deepEqual(fatal, [injectedError]);
       const key = failed.headers.get("idempotency-key") ?? "";
       assert.match(key, own === undefined ? /^bz-/ : /^mine$/);
-      assert.equal((await world.post(path, body, under(key))).status, 200);
+      assert.equal((await world.post(path, body, withIdempotencyKey(key))).status, 200);
       assert.equal(world.market.orders.length, 1);
     });
   }
@@ -69,7 +70,7 @@ for (const [what, path, body, plant] of cases) {
 
 test("the 500 reply for an order on the fast path, which bypasses Node's HTTP server, carries an idempotency key", async (t) => {
   const world = await worldFor(t);
-  catchFatal(t);
+  captureFatalErrors(t);
   const socket = connect(world.port, "127.0.0.1");
   t.after(() => socket.destroy());
   // Send a harmless request first, so that the order arrives on an established, idle connection.
@@ -79,8 +80,8 @@ test("the 500 reply for an order on the fast path, which bypasses Node's HTTP se
   socket.on("data", (chunk) => {
     reply += chunk;
   });
-  beforeSubmission(t);
-  const body = JSON.stringify(fish);
+  injectBugBeforeSubmission(t);
+  const body = JSON.stringify(fishOrder);
   socket.write(
     `POST /orders HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
   );

@@ -17,7 +17,7 @@ type Submitter = Pick<Replicas, "leader" | "submit">;
 
 export class SessionKeeper implements SessionSource {
   readonly #replicas: Submitter;
-  readonly #opened: (session: SessionId) => void;
+  readonly #onOpened: (session: SessionId) => void;
   #session: Session | undefined;
   #opening = false;
   #acknowledging = false;
@@ -25,7 +25,7 @@ export class SessionKeeper implements SessionSource {
   /** The callback `opened` is called with the id of every new session. */
   constructor(replicas: Submitter, opened: (session: SessionId) => void) {
     this.#replicas = replicas;
-    this.#opened = opened;
+    this.#onOpened = opened;
   }
 
   get session(): Session | undefined {
@@ -40,7 +40,7 @@ export class SessionKeeper implements SessionSource {
    * Opens a session if there is no usable one. Otherwise acknowledges delivered replies to the market, if that is due.
    */
   tick(nowMs: number): void {
-    if (this.#session === undefined || this.#session.isExhausted) this.#open(nowMs);
+    if (this.#session === undefined || this.#session.isExhausted) this.#openSession(nowMs);
     else this.#acknowledge(nowMs, this.#session, false);
   }
 
@@ -53,7 +53,7 @@ export class SessionKeeper implements SessionSource {
     return !this.#acknowledging && this.#session?.hasUnacknowledged !== true;
   }
 
-  #open(nowMs: number): void {
+  #openSession(nowMs: number): void {
     if (this.#opening || this.#replicas.leader === undefined) return;
     this.#opening = true;
     this.#replicas.submit(nowMs, encodeCommand({ kind: "open-session" }), ({ outcome }, settledMs) => {
@@ -61,7 +61,7 @@ export class SessionKeeper implements SessionSource {
       const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
       if (reply?.kind !== "session-opened") return;
       this.#session = new Session(reply.session, settledMs);
-      this.#opened(reply.session);
+      this.#onOpened(reply.session);
     });
   }
 

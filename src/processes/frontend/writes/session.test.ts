@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
 import { sessionLimits } from "../../../api/http/request/limits.ts";
-import type { OnSettled } from "../../../api/http/services/replica-client.ts";
+import type { SubmissionCallback } from "../../../api/http/services/replica-client.ts";
 import { decodeCommand, encodeCommand, encodeReply } from "../../../app/schema.ts";
 import { position, sessionId } from "../../../lib/units.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
@@ -11,19 +11,19 @@ import { Outbox } from "../backends/outbox.ts";
 import { Session } from "./session.ts";
 import { SessionKeeper } from "./session-keeper.ts";
 
-const id = sessionId(7);
+const testSessionId = sessionId(7);
 const { acknowledgeMs, acknowledgeEvery, refreshMs } = sessionLimits;
 
 /** Creates a session that has already allocated this many sequence numbers. */
 function sessionWith(sequences: number): Session {
-  const session = new Session(id, 0);
+  const session = new Session(testSessionId, 0);
   session.allocate(sequences);
   return session;
 }
 
-const numbers = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
-const acknowledge = (below: number, ...open: readonly number[]) => {
-  return { kind: "acknowledge", session: id, below, open };
+const integerRange = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
+const acknowledgeCommand = (below: number, ...open: readonly number[]) => {
+  return { kind: "acknowledge", session: testSessionId, below, open };
 };
 
 describe("a front-end's session", () => {
@@ -32,10 +32,10 @@ describe("a front-end's session", () => {
     assert.equal(session.acknowledge(acknowledgeMs), undefined);
     session.markDelivered(1);
     assert.equal(session.acknowledge(acknowledgeMs - 1), undefined);
-    assert.deepEqual(session.acknowledge(acknowledgeMs), acknowledge(2));
+    assert.deepEqual(session.acknowledge(acknowledgeMs), acknowledgeCommand(2));
     assert.equal(session.acknowledge(acknowledgeMs * 2), undefined);
-    for (const sequence of numbers(2, acknowledgeEvery + 1)) session.markDelivered(sequence);
-    assert.deepEqual(session.acknowledge(acknowledgeMs + 1), acknowledge(acknowledgeEvery + 2));
+    for (const sequence of integerRange(2, acknowledgeEvery + 1)) session.markDelivered(sequence);
+    assert.deepEqual(session.acknowledge(acknowledgeMs + 1), acknowledgeCommand(acknowledgeEvery + 2));
     assert.ok(session.acknowledge(acknowledgeMs + 1 + refreshMs));
   });
 
@@ -45,7 +45,7 @@ describe("a front-end's session", () => {
     for (const sequence of [2, 3]) session.markDelivered(sequence);
     session.keepAnswer(2);
     for (let i = 0; i < 2; i++) {
-      assert.deepEqual(session.acknowledge(0, true), acknowledge(4, 1, 2));
+      assert.deepEqual(session.acknowledge(0, true), acknowledgeCommand(4, 1, 2));
       session.keepAnswer(1);
       // The market was already told to forget the reply to sequence number 3, so this call has no effect.
       session.keepAnswer(3);
@@ -55,7 +55,7 @@ describe("a front-end's session", () => {
   test("is exhausted, and stops acknowledging, once the market must keep too many of its replies for retries", () => {
     for (const wereAnswered of [false, true]) {
       const session = sessionWith(sessionLimits.open);
-      const sequences = numbers(1, sessionLimits.open);
+      const sequences = integerRange(1, sessionLimits.open);
       if (wereAnswered) for (const sequence of sequences) session.markDelivered(sequence);
       for (const sequence of sequences.slice(1)) session.keepAnswer(sequence);
       assert.equal(session.isExhausted, false);
@@ -74,12 +74,12 @@ describe("a front-end's session", () => {
     const session = sessionWith(1);
     session.markDelivered(1);
     const laterMs = 2 * acknowledgeMs + refreshMs;
-    assert.deepEqual(session.acknowledge(acknowledgeMs), acknowledge(2));
+    assert.deepEqual(session.acknowledge(acknowledgeMs), acknowledgeCommand(2));
     session.acknowledgementLost();
-    assert.deepEqual(session.acknowledge(2 * acknowledgeMs), acknowledge(2));
-    assert.deepEqual(session.acknowledge(laterMs), acknowledge(2), "it says nothing new");
+    assert.deepEqual(session.acknowledge(2 * acknowledgeMs), acknowledgeCommand(2));
+    assert.deepEqual(session.acknowledge(laterMs), acknowledgeCommand(2), "it says nothing new");
     session.acknowledgementLost();
-    assert.deepEqual(session.acknowledge(laterMs + acknowledgeMs), acknowledge(2));
+    assert.deepEqual(session.acknowledge(laterMs + acknowledgeMs), acknowledgeCommand(2));
   });
 
   test("under random events, acknowledges sequence numbers only up to the first unanswered one, and lists those whose replies must be kept", () => {
@@ -98,8 +98,8 @@ describe("a front-end's session", () => {
             if (!open.has(sequence)) open.set(sequence, false);
           }
           while (open.has(below)) below++;
-          const expected = numbers(1, below - 1).filter((one) => open.get(one));
-          assert.deepEqual(session.acknowledge(0, true), acknowledge(below, ...expected));
+          const expected = integerRange(1, below - 1).filter((one) => open.get(one));
+          assert.deepEqual(session.acknowledge(0, true), acknowledgeCommand(below, ...expected));
         }
       }),
     );
@@ -108,7 +108,7 @@ describe("a front-end's session", () => {
 
 /** A session keeper with an outbox whose leader answers when the test says so. */
 class World {
-  readonly #outbox = new Outbox<OnSettled>(0);
+  readonly #outbox = new Outbox<SubmissionCallback>(0);
   /** The `kind` of each command that the session keeper has submitted. */
   sent: string[] = [];
   readonly opened: number[] = [];
@@ -120,7 +120,7 @@ class World {
     const address = { id: 1, name: "order-1", host: "127.0.0.1", port: 1 };
     const replicas = {
       leader: { link: 1, replica: 1, term: 1, address },
-      submit: (nowMs: number, command: Uint8Array, settled: OnSettled) => {
+      submit: (nowMs: number, command: Uint8Array, settled: SubmissionCallback) => {
         this.sent.push(decodeCommand(command).kind);
         this.#correlationId = this.#outbox.submit(nowMs, command, settled).correlationId;
       },
@@ -144,12 +144,12 @@ class World {
   }
 
   /** Simulates a silent leader: fails every submission whose deadline has passed by `nowMs`. */
-  silence(nowMs: number): void {
+  timeOutSubmissions(nowMs: number): void {
     this.#outbox.flush(nowMs, () => true);
     for (const settlement of this.#outbox.tick(nowMs)) settlement.pending.request(settlement, nowMs);
   }
 
-  open(nowMs: number): void {
+  openSession(nowMs: number): void {
     this.keeper.tick(nowMs);
     const session = sessionId(this.opened.length + 1);
     this.reply(nowMs, encodeReply({ kind: "session-opened", position: position(session), session }));
@@ -160,18 +160,18 @@ class World {
 describe("the session keeper", () => {
   test("replaces an exhausted session, and sends only open-session commands until the new one is open", () => {
     const world = new World();
-    world.open(0);
+    world.openSession(0);
     const first = world.session.allocate(sessionLimits.open);
     for (let i = 0; i < sessionLimits.open; i++) world.session.keepAnswer(first + i);
     let nowMs: number = acknowledgeMs;
     for (let outage = 0; outage < 3; outage++) {
       world.keeper.tick(nowMs);
       nowMs += orderTimes.deadlineMs;
-      world.silence(nowMs);
+      world.timeOutSubmissions(nowMs);
     }
     assert.equal(world.keeper.finish(nowMs), true);
     assert.deepEqual(world.sent, ["open-session", "open-session", "open-session"]);
-    world.open(nowMs);
+    world.openSession(nowMs);
     assert.deepEqual(world.opened, [1, 2]);
     world.session.markDelivered(world.session.allocate());
     world.keeper.tick(nowMs + acknowledgeMs);
@@ -180,11 +180,11 @@ describe("the session keeper", () => {
 
   test("resends an acknowledgement that timed out, even if there are no new requests", () => {
     const world = new World();
-    world.open(0);
+    world.openSession(0);
     world.session.markDelivered(world.session.allocate());
     world.keeper.tick(acknowledgeMs);
     const nowMs = acknowledgeMs + orderTimes.deadlineMs;
-    world.silence(nowMs);
+    world.timeOutSubmissions(nowMs);
     world.keeper.tick(nowMs);
     world.reply(nowMs, encodeReply({ kind: "done", position: position(9) }));
     world.keeper.tick(nowMs + acknowledgeMs);
@@ -196,7 +196,7 @@ describe("the session keeper", () => {
     world.keeper.tick(0);
     world.reply(0, new Uint8Array([255]));
     assert.equal(world.keeper.session, undefined);
-    world.open(0);
+    world.openSession(0);
     assert.deepEqual(world.opened, [1]);
   });
 });

@@ -14,28 +14,28 @@ import type { SessionId } from "../../../lib/units.ts";
 
 export class Session implements OpenSession {
   readonly id: SessionId;
-  #next = 1;
-  /** Every sequence number below this one has ended: its reply was delivered, or must be kept for retries (`#open`). */
+  #nextSequence = 1;
+  /** Every sequence number below this one has ended: its reply was delivered, or must be kept for retries (`#openSequences`). */
   #endedBelow = 1;
   /** The sequence numbers at or above `#endedBelow` that ended out of order. */
-  readonly #ended = new Set<number>();
-  readonly #open = new Set<number>();
+  readonly #endedOutOfOrder = new Set<number>();
+  readonly #openSequences = new Set<number>();
   /**
    * The `below` value of the last acknowledgement. Under this sequence number, the market keeps only the replies that
    * the acknowledgement listed as open.
    */
   #acknowledgedBelow = 1;
   #endedSinceAcknowledgement = 0;
-  #acknowledgedMs: number;
+  #lastAcknowledgementMs: number;
 
   constructor(id: SessionId, nowMs: number) {
     this.id = id;
-    this.#acknowledgedMs = nowMs;
+    this.#lastAcknowledgementMs = nowMs;
   }
 
   allocate(count = 1): number {
-    const first = this.#next;
-    this.#next += count;
+    const first = this.#nextSequence;
+    this.#nextSequence += count;
     return first;
   }
 
@@ -44,28 +44,34 @@ export class Session implements OpenSession {
    * one.
    */
   get isExhausted(): boolean {
-    return this.#open.size >= sessionLimits.open;
+    return this.#openSequences.size >= sessionLimits.open;
   }
 
   markDelivered(sequence: number): void {
-    if (!this.#open.has(sequence)) this.#end(sequence);
+    if (!this.#openSequences.has(sequence)) this.#endSequence(sequence);
   }
 
   keepAnswer(sequence: number): void {
-    if (sequence >= this.#next || sequence < this.#acknowledgedBelow || this.#open.has(sequence)) return;
-    this.#open.add(sequence);
-    this.#end(sequence);
+    if (
+      sequence >= this.#nextSequence ||
+      sequence < this.#acknowledgedBelow ||
+      this.#openSequences.has(sequence)
+    )
+      return;
+    this.#openSequences.add(sequence);
+    this.#endSequence(sequence);
   }
 
-  #end(sequence: number): void {
-    if (sequence < this.#endedBelow || sequence >= this.#next) return;
+  #endSequence(sequence: number): void {
+    if (sequence < this.#endedBelow || sequence >= this.#nextSequence) return;
     this.#endedSinceAcknowledgement++;
     if (sequence !== this.#endedBelow) {
-      this.#ended.add(sequence);
+      this.#endedOutOfOrder.add(sequence);
       return;
     }
     this.#endedBelow++;
-    while (this.#ended.size > 0 && this.#ended.delete(this.#endedBelow)) this.#endedBelow++;
+    while (this.#endedOutOfOrder.size > 0 && this.#endedOutOfOrder.delete(this.#endedBelow))
+      this.#endedBelow++;
   }
 
   /**
@@ -82,7 +88,7 @@ export class Session implements OpenSession {
    */
   acknowledge(nowMs: number, force = false): CommandOf<"acknowledge"> | undefined {
     if (this.isExhausted) return undefined;
-    const waitedMs = nowMs - this.#acknowledgedMs;
+    const waitedMs = nowMs - this.#lastAcknowledgementMs;
     const due =
       force ||
       this.#endedSinceAcknowledgement >= sessionLimits.acknowledgeEvery ||
@@ -90,10 +96,10 @@ export class Session implements OpenSession {
       waitedMs >= sessionLimits.refreshMs;
     if (!due) return undefined;
     this.#endedSinceAcknowledgement = 0;
-    this.#acknowledgedMs = nowMs;
+    this.#lastAcknowledgementMs = nowMs;
     const below = this.#endedBelow;
     this.#acknowledgedBelow = below;
-    const open = [...this.#open].filter((sequence) => sequence < below).sort((a, b) => a - b);
+    const open = [...this.#openSequences].filter((sequence) => sequence < below).sort((a, b) => a - b);
     return { kind: "acknowledge", session: this.id, below, open };
   }
 

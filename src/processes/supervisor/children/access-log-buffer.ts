@@ -17,7 +17,7 @@ export type SendLines = (lines: string, dropped: number) => Promise<void>;
 
 export class AccessLogBuffer {
   readonly #send: SendLines;
-  #waiting = "";
+  #unsentLines = "";
   #dropped = 0;
   #sending: Promise<void> | undefined;
 
@@ -26,8 +26,8 @@ export class AccessLogBuffer {
   }
 
   add(line: string): void {
-    if (this.#waiting.length + line.length > waitingBytesMax) this.#dropped++;
-    else this.#waiting += line;
+    if (this.#unsentLines.length + line.length > waitingBytesMax) this.#dropped++;
+    else this.#unsentLines += line;
     this.#sending ??= this.#sendAll();
   }
 
@@ -39,11 +39,11 @@ export class AccessLogBuffer {
   async #sendAll(): Promise<void> {
     do {
       await new Promise((resolve) => setTimeout(resolve, batchIntervalMs));
-      const sent = this.#send(this.#waiting, this.#dropped);
-      this.#waiting = "";
+      const sent = this.#send(this.#unsentLines, this.#dropped);
+      this.#unsentLines = "";
       this.#dropped = 0;
       await sent;
-    } while (this.#waiting !== "" || this.#dropped > 0);
+    } while (this.#unsentLines !== "" || this.#dropped > 0);
     this.#sending = undefined;
   }
 }

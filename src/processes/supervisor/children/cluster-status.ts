@@ -3,7 +3,7 @@ import type { LinkRules } from "../../../lib/net/link-faults.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import type { SupervisedProcess } from "./supervised-process.ts";
 
-type Row = ClusterStatus["processes"][number];
+type ProcessStatusRow = ClusterStatus["processes"][number];
 
 /** The market's name, the API path segment of its items (such as `stocks`), and the engine that replicates its log. */
 export interface NamedMarket {
@@ -19,7 +19,7 @@ export function clusterStatus(
   responded: ReadonlySet<SupervisedProcess>,
   links: LinkRules,
 ): ClusterStatus {
-  const rows = processes.map((process): Row => {
+  const rows = processes.map((process): ProcessStatusRow => {
     const { plan, name, role, life, pid = null, restarts, failure, certificateProblem } = process;
     const { failedEntry, crashing } = process;
     return {
@@ -52,7 +52,10 @@ export function clusterStatus(
 }
 
 /** Adds to each order replica's status row its membership in the Raft group, if the leader has reported the members. */
-export function withMemberships(rows: readonly Row[], leader: Row | undefined): readonly Row[] {
+export function withMemberships(
+  rows: readonly ProcessStatusRow[],
+  leader: ProcessStatusRow | undefined,
+): readonly ProcessStatusRow[] {
   const members = leader?.members;
   return rows.map((row) => {
     const membership = members?.find(({ id }) => id === row.id)?.role ?? "none";

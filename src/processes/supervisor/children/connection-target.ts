@@ -49,7 +49,7 @@ export class ConnectionTarget {
     this.#isPingPending = false;
     // Wait for "close", because "exit" may come before the process's last message, and "disconnect" is not emitted
     // during a socket transfer.
-    child.once("close", () => this.#failed(child));
+    child.once("close", () => this.#failTransfer(child));
   }
 
   ping(hasBacklog = false): void {
@@ -59,7 +59,7 @@ export class ConnectionTarget {
   }
 
   /** Call this when the process has sent `pong` or `ready`. */
-  responded(isFull = false): void {
+  recordResponse(isFull = false): void {
     this.#isPingPending = false;
     this.#isFull = isFull;
     this.#respondedAt = performance.now();
@@ -67,8 +67,8 @@ export class ConnectionTarget {
   }
 
   /** Call this when the front-end has acknowledged a connection with the message `taken`. */
-  acknowledged(): void {
-    this.#settle(this.#child?.pid === process.pid ? "moved" : "taken");
+  recordAcknowledgement(): void {
+    this.#finishTransfer(this.#child?.pid === process.pid ? "moved" : "taken");
   }
 
   /** When the current socket transfer began, or `undefined` if the front-end is free to receive a connection. */
@@ -101,16 +101,16 @@ export class ConnectionTarget {
     const { promise, resolve } = Promise.withResolvers<SendOutcome>();
     this.#transfer = { child, sinceMs: performance.now(), settle: resolve };
     child.send({ kind: "connection" }, socket, { keepOpen: true }, (error) => {
-      if (error !== null) this.#failed(child);
+      if (error !== null) this.#failTransfer(child);
     });
     return promise;
   }
 
-  #failed(child: Child): void {
-    if (this.#transfer?.child === child) this.#settle("not-taken");
+  #failTransfer(child: Child): void {
+    if (this.#transfer?.child === child) this.#finishTransfer("not-taken");
   }
 
-  #settle(outcome: SendOutcome): void {
+  #finishTransfer(outcome: SendOutcome): void {
     const settle = this.#transfer?.settle;
     this.#transfer = undefined;
     settle?.(outcome);

@@ -6,7 +6,7 @@
 import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
 import type { FromProcess, ToProcess } from "../../../protocol/process.ts";
-import { forgetCrash, recordCrash, repeatedCrash } from "../data-directory/crash-file.ts";
+import { forgetCrash, readRepeatedCrash, recordCrash } from "../data-directory/crash-file.ts";
 import type { Child } from "./child.ts";
 import { type StartRole, SupervisedHost } from "./process-host.ts";
 import type { ProcessPlan } from "./supervised-process.ts";
@@ -15,7 +15,7 @@ import type { ChannelEvents } from "./supervisor-channel.ts";
 /**
  * Copies a message through JSON, as IPC does: sender and receiver share no objects, and undefined fields are dropped.
  */
-const copyOf = <Message>(message: Message): Message => JSON.parse(JSON.stringify(message));
+const cloneMessage = <Message>(message: Message): Message => JSON.parse(JSON.stringify(message));
 
 export class InlineChild extends EventEmitter implements Child {
   readonly pid = process.pid;
@@ -42,12 +42,12 @@ export class InlineChild extends EventEmitter implements Child {
       },
       exit: (code) => (code === 0 ? this.#end(0, null) : process.exit(code)),
     });
-    const crash = role === "order" ? repeatedCrash(directory) : undefined;
+    const crash = role === "order" ? readRepeatedCrash(directory) : undefined;
     if (crash !== undefined) this.send({ kind: "repeated-crash", crash });
   }
 
   send(message: ToProcess, socket?: Socket): void {
-    const copy = copyOf(message);
+    const copy = cloneMessage(message);
     setImmediate(() => {
       // Resume the socket, because a socket that arrives over real IPC is not paused either.
       if (this.connected) this.#role?.message(copy, socket?.resume());
@@ -68,7 +68,7 @@ export class InlineChild extends EventEmitter implements Child {
     // Forget the recorded crash, so that the next start retries the log entry that caused it: that start may run a
     // fixed version.
     if (message.kind === "failed") forgetCrash(this.#directory);
-    this.emit("message", copyOf(message));
+    this.emit("message", cloneMessage(message));
   }
 
   #end(code: number | null, signal: NodeJS.Signals | null): void {

@@ -18,7 +18,7 @@ import { isLoopback } from "../data-directory/access-token.ts";
 import type { CertificateFiles } from "../data-directory/certificate-files.ts";
 import type { Engine } from "../data-directory/cluster-file.ts";
 import { type OpenedCluster, orderName } from "../data-directory/data-directory.ts";
-import { firstIdOf } from "../data-directory/host-record.ts";
+import { firstProcessIdOfHost } from "../data-directory/host-record.ts";
 import type { Child } from "./child.ts";
 import { type HostOutput, ProcessLog } from "./process-log.ts";
 import { requirePublicPort } from "./public-port-failure.ts";
@@ -43,7 +43,7 @@ const singleHelperThreadFlags = ["--v8-pool-size=1", "--no-parallel-scavenge"];
 const noMemoryReducerFlag = "--no-memory-reducer";
 /** Suppresses Node's warning that its function for stripping types is experimental. See lib/threads/start-thread.ts. */
 const noExperimentalWarningFlag = "--disable-warning=ExperimentalWarning";
-const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
+const launcherPath = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
 
 /** Settings that are not stored in the data directory and may differ at each start. */
 export interface RunSettings {
@@ -134,7 +134,7 @@ export async function planLayout(options: LayoutOptions, replicas: readonly numb
     }
     return made;
   };
-  const firstId = firstIdOf(options.outside?.hostNumber ?? 1);
+  const firstId = firstProcessIdOfHost(options.outside?.hostNumber ?? 1);
   const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => firstId + i);
   const orders = await services(replicas, "order");
   const catalogs = await services(upTo(runSettings.catalogs), "catalog");
@@ -155,9 +155,9 @@ export async function planLayout(options: LayoutOptions, replicas: readonly numb
   const run = randomBytes(8).toString("hex");
   mkdirSync(join(directory, "logs"), { recursive: true, mode: 0o700 });
   const plans = [
-    ...orders.map((service) => planOf(options, run, "order", service)),
-    ...catalogs.map((service) => planOf(options, run, "catalog", service)),
-    ...frontends.map((service) => planOf(options, run, "frontend", service)),
+    ...orders.map((service) => planProcess(options, run, "order", service)),
+    ...catalogs.map((service) => planProcess(options, run, "catalog", service)),
+    ...frontends.map((service) => planProcess(options, run, "frontend", service)),
   ];
   return { run, ports, publicAddress, plainAddress, orders, catalogs, frontends, outside, control, plans };
 }
@@ -172,7 +172,7 @@ async function allocateInterHostAddress(
   return { host, port: await ports.choose(host), key };
 }
 
-function planOf(
+function planProcess(
   { directory, engine, output, startInline }: LayoutOptions,
   run: string,
   role: ProcessPlan["role"],
@@ -185,7 +185,7 @@ function planOf(
     ...singleHelperThreadFlags,
     noMemoryReducerFlag,
     noExperimentalWarningFlag,
-    entry,
+    launcherPath,
   ];
   const kind = ["process", "--role", role, "--log", engine];
   const identity = ["--name", name, "--data", directory, "--run", run];
@@ -217,7 +217,7 @@ export async function planReplica(
   const outside = await allocateInterHostAddress(options, ports);
   if (outside !== undefined) outsides.set(address.name, outside);
   const config = orderConfig(options, cluster, [...orders, address], address, outside);
-  return { address, plan: planOf(options, run, "order", address), config };
+  return { address, plan: planProcess(options, run, "order", address), config };
 }
 
 function orderConfig(
@@ -247,13 +247,13 @@ function orderConfig(
 }
 
 /** Builds the configuration of every process on this host. `remoteReplicas` lists the order replicas of other hosts. */
-export function configsOf(
+export function buildProcessConfigs(
   options: LayoutOptions,
   layout: Layout,
   configured: ConfiguredCluster,
   remoteReplicas: readonly ServiceAddress[] = [],
 ): readonly ProcessConfig[] {
-  if (options.engine === "course") return courseConfigsOf(options, layout, configured);
+  if (options.engine === "course") return buildCourseConfigs(options, layout, configured);
   const { catalogs, frontends, outside, plainAddress } = layout;
   const orders = [...layout.orders, ...remoteReplicas];
   const { cache, dialect, guardsSells, settings, allowedOrigins, keepAliveMs, hasAccessLog } =
@@ -298,7 +298,7 @@ export function configsOf(
  * Builds the process configurations for the course's published protocol (lab/course), which has one front-end, one
  * catalog, and the replicas.
  */
-function courseConfigsOf(
+function buildCourseConfigs(
   { directory, runSettings: { cache = 64, dialect } }: LayoutOptions,
   { orders, catalogs: [first], frontends }: Layout,
   { file: { cluster, market } }: ConfiguredCluster,

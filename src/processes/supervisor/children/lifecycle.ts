@@ -52,16 +52,16 @@ export const neverStarted: Lifecycle = {
   ...noExits,
 };
 
-export function spawned(lifecycle: Lifecycle): Lifecycle {
+export function afterSpawn(lifecycle: Lifecycle): Lifecycle {
   return { ...lifecycle, state: "starting", desired: "running", readyAtMs: undefined, failure: undefined };
 }
 
-export function becameReady(lifecycle: Lifecycle, nowMs: number): Lifecycle {
+export function afterReady(lifecycle: Lifecycle, nowMs: number): Lifecycle {
   return { ...lifecycle, state: "ready", readyAtMs: nowMs, failure: undefined };
 }
 
 /** Records that an operator has asked to start the process. This resets its restart delay and its count of exits. */
-export function startRequested(lifecycle: Lifecycle): Lifecycle {
+export function afterStartRequest(lifecycle: Lifecycle): Lifecycle {
   return { ...lifecycle, desired: "running", ...noExits };
 }
 
@@ -72,7 +72,7 @@ export function isCrashLooping({ state, desired, readyAtMs, delayMs }: Lifecycle
 }
 
 /** Records an exit. The result's `restartInMs` is the delay before the next start, or `null` if the process is not restarted. */
-export function exited(
+export function afterExit(
   lifecycle: Lifecycle,
   nowMs: number,
 ): { readonly lifecycle: Lifecycle; readonly restartInMs: number | null } {

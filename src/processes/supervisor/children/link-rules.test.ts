@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { noLinkRules } from "../../../lib/net/link-faults.ts";
-import { areLinked, rulesFor, withCut, withSlow } from "./link-rules.ts";
+import { areLinked, linkRulesForProcess, withCut, withSlow } from "./link-rules.ts";
 
 test("cutting a link blocks both directions unless the cut is one-way, and cutting it again changes nothing", () => {
   const oneWay = withCut(noLinkRules, "order-1", "order-2", true);
@@ -30,9 +30,9 @@ test("slowing a process's links replaces its earlier delay rule, and a delay of 
 test("a process is sent only the link cuts that involve it, and only its own delay rule", () => {
   const cut = withCut(noLinkRules, "order-1", "order-2", true);
   const rules = withSlow(cut, { name: "order-2", delayMs: 10, loss: 0 });
-  assert.deepEqual(rulesFor(rules, "order-1"), cut);
-  assert.deepEqual(rulesFor(rules, "order-2"), rules);
-  assert.equal(rulesFor(rules, "order-3"), noLinkRules);
+  assert.deepEqual(linkRulesForProcess(rules, "order-1"), cut);
+  assert.deepEqual(linkRulesForProcess(rules, "order-2"), rules);
+  assert.equal(linkRulesForProcess(rules, "order-3"), noLinkRules);
 });
 
 test("order replicas have network links to all processes, but two catalogs or two front-ends have no link", () => {

@@ -33,7 +33,7 @@ export function withSlow(rules: LinkRules, slow: LinkSlow): LinkRules {
 }
 
 /** Returns the link rules that involve the named process, or the constant `noLinkRules` if there are none. */
-export function rulesFor(rules: LinkRules, name: string): LinkRules {
+export function linkRulesForProcess(rules: LinkRules, name: string): LinkRules {
   const cuts = rules.cuts.filter(({ from, to }) => from === name || to === name);
   const slows = rules.slows.filter((slow) => slow.name === name);
   return cuts.length === 0 && slows.length === 0 ? noLinkRules : { cuts, slows };

@@ -13,10 +13,10 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { systemCode } from "../../../lib/failure.ts";
+import { systemErrorCode } from "../../../lib/failure.ts";
 import { LogFile } from "./log-file.ts";
 
-function pathOf(t: TestContext): string {
+function temporaryLogPath(t: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-log-"));
   t.after(() => rmSync(directory, { recursive: true }));
   return join(directory, "order-1.log");
@@ -25,7 +25,7 @@ function pathOf(t: TestContext): string {
 test("closing a log file writes all pending lines in order, and lines appended afterwards are dropped", async (t) => {
   // Mock the timers, because on a busy machine `close` could time out.
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const path = pathOf(t);
+  const path = temporaryLogPath(t);
   const file = new LogFile(path);
   const lines = Array.from({ length: 100 }, (_, i) => `${i}\n`);
   for (const line of lines) file.append(Buffer.from(line));
@@ -35,7 +35,7 @@ test("closing a log file writes all pending lines in order, and lines appended a
 });
 
 test("a log file is rotated at 4 MiB, and only the two newest files are kept", async (t) => {
-  const path = pathOf(t);
+  const path = temporaryLogPath(t);
   const file = new LogFile(path);
   for (let i = 0; i < 50; i++) {
     file.append(Buffer.from(`${i} ${"x".repeat(256 * 1024)}\n`));
@@ -58,13 +58,13 @@ function readSome(pipe: number, into: Buffer): number {
   try {
     return readSync(pipe, into);
   } catch (error) {
-    if (systemCode(error) === "EAGAIN") return 0;
+    if (systemErrorCode(error) === "EAGAIN") return 0;
     throw error;
   }
 }
 
 test("appending to a log file does not block when the disk hangs; lines that overflow the buffer are dropped", async (t) => {
-  const path = pathOf(t);
+  const path = temporaryLogPath(t);
   execFileSync("mkfifo", [path]);
   // Nothing reads the pipe until the end, so writes block when the pipe's buffer is full.
   const pipe = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);

@@ -17,22 +17,22 @@ const closeTimeoutMs = 500;
 
 export class LogFile {
   readonly #path: string;
-  #bytes: number;
-  #waiting: Buffer[] = [];
-  #waitingBytes = 0;
+  #fileBytes: number;
+  #queuedLines: Buffer[] = [];
+  #queuedBytes = 0;
   #writing: Promise<void> | undefined;
   #isClosed = false;
 
   constructor(path: string) {
     this.#path = path;
     closeSync(openSync(path, "a", 0o600));
-    this.#bytes = statSync(path).size;
+    this.#fileBytes = statSync(path).size;
   }
 
   append(line: Buffer): void {
-    if (this.#isClosed || this.#waitingBytes + line.length > waitingBytesMax) return;
-    this.#waiting.push(line);
-    this.#waitingBytes += line.length;
+    if (this.#isClosed || this.#queuedBytes + line.length > waitingBytesMax) return;
+    this.#queuedLines.push(line);
+    this.#queuedBytes += line.length;
     this.#writing ??= this.#writeAll();
   }
 
@@ -48,15 +48,15 @@ export class LogFile {
   }
 
   async #writeAll(): Promise<void> {
-    while (this.#waiting.length > 0) {
+    while (this.#queuedLines.length > 0) {
       const lines = this.#takeLines();
       try {
-        if (this.#bytes + lines.length > fileBytesMax) {
+        if (this.#fileBytes + lines.length > fileBytesMax) {
           await rename(this.#path, `${this.#path}.1`);
-          this.#bytes = 0;
+          this.#fileBytes = 0;
         }
         await appendFile(this.#path, lines, { mode: 0o600 });
-        this.#bytes += lines.length;
+        this.#fileBytes += lines.length;
       } catch {
         // Drop lines that cannot be written: a failing disk must not stop the supervisor.
       }
@@ -68,12 +68,12 @@ export class LogFile {
   #takeLines(): Buffer {
     let count = 0;
     let bytes = 0;
-    for (const { length } of this.#waiting) {
-      if (count > 0 && this.#bytes + bytes + length > fileBytesMax) break;
+    for (const { length } of this.#queuedLines) {
+      if (count > 0 && this.#fileBytes + bytes + length > fileBytesMax) break;
       count++;
       bytes += length;
     }
-    this.#waitingBytes -= bytes;
-    return Buffer.concat(this.#waiting.splice(0, count));
+    this.#queuedBytes -= bytes;
+    return Buffer.concat(this.#queuedLines.splice(0, count));
   }
 }

@@ -9,15 +9,15 @@ import type { TimelineEvent } from "../../../protocol/timeline.ts";
  * Parses a time such as `2026-12-17T06:44:11.295123Z` to Unix milliseconds, keeping the microseconds that `Date.parse`
  * ignores.
  */
-function unixMs(time: string): number {
+function parseLogTime(time: string): number {
   return Date.parse(time) + Number(time.slice(23, 26)) / 1_000;
 }
 
-function readLine(line: string): readonly TimelineEvent[] {
+function parseEventLine(line: string): readonly TimelineEvent[] {
   const { time, level: _, process, event: kind, ...fields } = parseJsonObject(line) ?? {};
   // Skip plain output, and lines that are incomplete because the disk was full or the supervisor was killed.
   if (typeof time !== "string" || typeof process !== "string" || kind === "printed") return [];
-  return [{ at: unixMs(time), process, event: { kind, ...fields } as TimelineEvent["event"] }];
+  return [{ at: parseLogTime(time), process, event: { kind, ...fields } as TimelineEvent["event"] }];
 }
 
 /** All events in the log files of this directory, sorted by time. */
@@ -25,6 +25,6 @@ export function readLoggedEvents(directory: string): readonly TimelineEvent[] {
   const files = readdirSync(directory).filter((name) => /\.log(\.1)?$/.test(name));
   return files
     .flatMap((name) => readFileSync(join(directory, name), "utf8").split("\n"))
-    .flatMap((line) => (line === "" ? [] : readLine(line)))
+    .flatMap((line) => (line === "" ? [] : parseEventLine(line)))
     .sort((a, b) => a.at - b.at);
 }

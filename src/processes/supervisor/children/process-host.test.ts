@@ -4,15 +4,15 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 
-const host = new URL("./process-host.ts", import.meta.url).href;
-const program = `
-import { SupervisedHost } from ${JSON.stringify(host)};
+const hostModuleUrl = new URL("./process-host.ts", import.meta.url).href;
+const childScript = `
+import { SupervisedHost } from ${JSON.stringify(hostModuleUrl)};
 const running = { status: () => ({ rssBytes: 0 }), stop: async () => console.log("stopped in order") };
 new SupervisedHost(async () => running);
 `;
 
-async function started(t: TestContext, words: object): Promise<ChildProcess> {
-  const child = spawn(process.execPath, ["--input-type=module", "-e", program], {
+async function startChild(t: TestContext, words: object): Promise<ChildProcess> {
+  const child = spawn(process.execPath, ["--input-type=module", "-e", childScript], {
     stdio: ["ignore", "pipe", "inherit", "ipc"],
   });
   t.after(() => child.kill("SIGKILL"));
@@ -22,7 +22,7 @@ async function started(t: TestContext, words: object): Promise<ChildProcess> {
 }
 
 test("a process reports SIGTERM to its supervisor, and stops when the supervisor tells it to", async (t) => {
-  const child = await started(t, { hearsSignals: true });
+  const child = await startChild(t, { hearsSignals: true });
   child.kill("SIGTERM");
   assert.deepEqual(await once(child, "message"), [{ kind: "told-to-end" }, undefined]);
   child.send({ kind: "stop" });
@@ -30,7 +30,7 @@ test("a process reports SIGTERM to its supervisor, and stops when the supervisor
 });
 
 test("a process stops cleanly by itself on SIGTERM if its supervisor is too old to handle a report of the signal", async (t) => {
-  const child = await started(t, {});
+  const child = await startChild(t, {});
   let said = "";
   child.stdout?.on("data", (chunk: Buffer) => {
     said += chunk.toString();
@@ -42,7 +42,7 @@ test("a process stops cleanly by itself on SIGTERM if its supervisor is too old 
 });
 
 test("a process ignores messages of an unknown kind from a newer supervisor", async (t) => {
-  const child = await started(t, {});
+  const child = await startChild(t, {});
   child.send({ kind: "of a later version" });
   child.send({ kind: "ping" });
   assert.deepEqual(await once(child, "message"), [{ kind: "pong" }, undefined]);

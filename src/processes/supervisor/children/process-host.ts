@@ -8,14 +8,14 @@ import { OperatingFailure } from "../../../lib/failure.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
 import { linkFaults } from "../../../lib/net/link-faults.ts";
 import { within } from "../../../lib/waiting.ts";
-import { type Crash, crashOf } from "../../../protocol/crash.ts";
-import { logLine } from "../../../protocol/log-record.ts";
+import { type Crash, describeCrash } from "../../../protocol/crash.ts";
+import { formatLogLine } from "../../../protocol/log-record.ts";
 import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
 import type {
   Certificate,
   ClusterStatus,
-  Fitness,
   FromProcess,
+  LeaderFitness,
   ProcessConfig,
   ProcessEvent,
   ProcessHost,
@@ -68,7 +68,7 @@ function processSamples(): readonly Sample[] {
 
 export class SupervisedHost implements ProcessHost {
   readonly openFilesMax = openFilesMax();
-  readonly #start: StartRole;
+  readonly #startRole: StartRole;
   readonly #channel: SupervisorChannel;
   readonly #statusRequests = new PendingRequests<ClusterStatus>();
   readonly #metricsRequests = new PendingRequests<readonly ProcessMetrics[]>();
@@ -80,20 +80,23 @@ export class SupervisedHost implements ProcessHost {
   tracesRequests = false;
   #name = "";
   #highestPosition = 0;
-  #lastFitness: { readonly fitness: Fitness; readonly untilMs: number } = { fitness: "fit", untilMs: 0 };
+  #lastFitness: { readonly fitness: LeaderFitness; readonly untilMs: number } = {
+    fitness: "fit",
+    untilMs: 0,
+  };
   #watched = false;
   #supervisorHandlesSignals = false;
-  #running: RunningProcess | undefined;
+  #runningRole: RunningProcess | undefined;
   #scratch: ScratchRole | undefined;
   #stopping = false;
   /** The addresses of the order replicas, if the supervisor has sent an update since this process started. */
-  #orders: readonly ServiceAddress[] | undefined;
+  #replicaAddresses: readonly ServiceAddress[] | undefined;
   #onReplicas: (orders: readonly ServiceAddress[]) => void = () => {};
   #isDraining = false;
   #onDraining: (isDraining: boolean) => void = () => {};
 
   constructor(start: StartRole, channel = ipcChannel) {
-    this.#start = start;
+    this.#startRole = start;
     this.#channel = channel;
     process.on("uncaughtException", (error) => this.fatal(error));
     channel.listen({
@@ -115,7 +118,7 @@ export class SupervisedHost implements ProcessHost {
     return this.#highestPosition;
   }
 
-  get fitness(): Fitness {
+  get fitness(): LeaderFitness {
     return performance.now() < this.#lastFitness.untilMs ? this.#lastFitness.fitness : "fit";
   }
 
@@ -129,12 +132,14 @@ export class SupervisedHost implements ProcessHost {
 
   logRequest(fields: RequestRecord): void {
     const level = fields.status < 500 ? "info" : "warn";
-    this.#accessLog.add(logLine({ at: Date.now(), level, process: this.#name, event: "request", fields }));
+    this.#accessLog.add(
+      formatLogLine({ at: Date.now(), level, process: this.#name, event: "request", fields }),
+    );
   }
 
   onReplicas(listener: (orders: readonly ServiceAddress[]) => void): void {
     this.#onReplicas = listener;
-    if (this.#orders !== undefined) listener(this.#orders);
+    if (this.#replicaAddresses !== undefined) listener(this.#replicaAddresses);
   }
 
   onDraining(listener: (isDraining: boolean) => void): void {
@@ -161,7 +166,7 @@ export class SupervisedHost implements ProcessHost {
   fatal(error: unknown): void {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     this.#channel.print(`fatal: ${text}`);
-    this.#send({ kind: "crashed", crash: crashOf(error) });
+    this.#send({ kind: "crashed", crash: describeCrash(error) });
     this.#channel.exit(1);
   }
 
@@ -194,16 +199,16 @@ export class SupervisedHost implements ProcessHost {
         this.#onDraining(message.on);
         return;
       case "ask-status":
-        if (this.#running === undefined) return;
+        if (this.#runningRole === undefined) return;
         this.#send({
           kind: "status",
           ticket: message.ticket,
-          status: { ...this.#running.status(), knownRules: latestRules },
+          status: { ...this.#runningRole.status(), knownRules: latestRules },
         });
         return;
       case "ask-metrics": {
         const ofProcess = this.#channel.reportsProcess ? processSamples() : [];
-        const samples = [...ofProcess, ...(this.#running?.metrics?.() ?? [])];
+        const samples = [...ofProcess, ...(this.#runningRole?.metrics?.() ?? [])];
         this.#send({ kind: "metrics", ticket: message.ticket, samples });
         return;
       }
@@ -211,8 +216,8 @@ export class SupervisedHost implements ProcessHost {
         void this.#answerDigest(message.ticket);
         return;
       case "ping":
-        this.#running?.notePortBacklog?.(message.hasBacklog === true);
-        this.#send({ kind: "pong", ...(this.#running?.isFull?.() === true && { isFull: true }) });
+        this.#runningRole?.notePortBacklog?.(message.hasBacklog === true);
+        this.#send({ kind: "pong", ...(this.#runningRole?.isFull?.() === true && { isFull: true }) });
         return;
       case "connection":
         this.#acceptConnection(handle);
@@ -227,18 +232,18 @@ export class SupervisedHost implements ProcessHost {
         this.#metricsRequests.settle(message.ticket, message.processes);
         return;
       case "replicas":
-        this.#orders = message.orders;
+        this.#replicaAddresses = message.orders;
         this.#onReplicas(message.orders);
         return;
       case "change-members": {
         const refusal =
-          this.#running === undefined ? "not-leading" : this.#running.changeMembers?.(message.change);
+          this.#runningRole === undefined ? "not-leading" : this.#runningRole.changeMembers?.(message.change);
         this.#send({ kind: "change-answered", ticket: message.ticket, refusal: refusal ?? null });
         return;
       }
       case "lead-on": {
         const { ticket, forMs } = message;
-        const leadsOn = this.#running !== undefined && (this.#running.leadOn?.(forMs) ?? true);
+        const leadsOn = this.#runningRole !== undefined && (this.#runningRole.leadOn?.(forMs) ?? true);
         this.#send({ kind: "lead-on-answered", ticket, leadsOn });
         return;
       }
@@ -265,7 +270,7 @@ export class SupervisedHost implements ProcessHost {
 
   async #run(config: ProcessConfig): Promise<void> {
     try {
-      this.#running = await this.#start(config, this);
+      this.#runningRole = await this.#startRole(config, this);
     } catch (error) {
       if (error instanceof OperatingFailure && error.code === "wrong-data") this.fail(error.message);
       else this.fatal(error);
@@ -277,7 +282,7 @@ export class SupervisedHost implements ProcessHost {
 
   async #setScratch(config: ProcessConfig | undefined): Promise<void> {
     const earlier = this.#scratch;
-    this.#scratch = config && startScratchRole((host) => this.#start(config, host));
+    this.#scratch = config && startScratchRole((host) => this.#startRole(config, host));
     await Promise.all([this.#scratch?.started, earlier?.stop()]);
   }
 
@@ -292,13 +297,13 @@ export class SupervisedHost implements ProcessHost {
       // Match the default for directly accepted connections: a client may close its sending side and still read the
       // reply.
       handle.allowHalfOpen = true;
-      if (this.#running?.connection === undefined) handle.destroy();
-      else this.#running.connection(handle);
+      if (this.#runningRole?.connection === undefined) handle.destroy();
+      else this.#runningRole.connection(handle);
     });
   }
 
   async #answerDigest(ticket: number): Promise<void> {
-    const recomputed = this.#running?.digest?.() as Promise<StateDigest> | undefined;
+    const recomputed = this.#runningRole?.digest?.() as Promise<StateDigest> | undefined;
     const digest = await recomputed?.catch((error: unknown) => {
       return { error: error instanceof Error ? error.message : String(error) };
     });
@@ -310,10 +315,10 @@ export class SupervisedHost implements ProcessHost {
     this.#stopping = true;
     // A process that is still starting can exit at once: it has accepted no request, and its files are always
     // crash-safe.
-    if (this.#running === undefined) return this.#channel.exit(0);
+    if (this.#runningRole === undefined) return this.#channel.exit(0);
     if (again) return;
     try {
-      await this.#running.stop();
+      await this.#runningRole.stop();
     } catch (error) {
       this.fatal(error);
     }

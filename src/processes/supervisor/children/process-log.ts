@@ -6,8 +6,8 @@
  */
 
 import { appendFileSync } from "node:fs";
-import { type LogLevel, logLine } from "../../../protocol/log-record.ts";
-import { levelOf, type TimelineEvent } from "../../../protocol/timeline.ts";
+import { formatLogLine, type LogLevel } from "../../../protocol/log-record.ts";
+import { eventLogLevel, type TimelineEvent } from "../../../protocol/timeline.ts";
 import { LogFile } from "./log-file.ts";
 
 const tailBytesMax = 2_048;
@@ -42,7 +42,7 @@ export class ProcessLog {
    */
   logEvent({ at, event }: TimelineEvent): void {
     const { kind, ...fields } = event;
-    if (kind !== "entries-committed") this.#write(at, levelOf(event), kind, fields);
+    if (kind !== "entries-committed") this.#write(at, eventLogLevel(event), kind, fields);
   }
 
   /**
@@ -57,7 +57,7 @@ export class ProcessLog {
 
   /** Logs text with a synchronous write, for use when the supervisor's own process is about to exit. */
   logBeforeExit(text: string): void {
-    const line = logLine({
+    const line = formatLogLine({
       at: Date.now(),
       level: "error",
       process: this.#process,
@@ -93,7 +93,7 @@ export class ProcessLog {
 
   /** Appends a record to the file, and returns its formatted line. */
   #write(at: number, level: LogLevel, event: string, fields: object): string {
-    const line = logLine({ at, level, process: this.#process, event, fields });
+    const line = formatLogLine({ at, level, process: this.#process, event, fields });
     this.#file.append(Buffer.from(line));
     return line;
   }

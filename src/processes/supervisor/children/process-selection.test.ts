@@ -19,7 +19,7 @@ import { Supervisor } from "./supervisor.ts";
  * The script of a fake replica. order-1 is the leader, and is transferring leadership to order-3. The transfer
  * completes just when order-1 is asked to keep leading.
  */
-const replica = `
+const fakeReplicaScript = `
 const { existsSync, writeFileSync } = require("node:fs");
 const [, id, handedOver, knownRules] = process.argv;
 const leads = () => id === (existsSync(handedOver) ? "3" : "1");
@@ -45,11 +45,21 @@ process.send({ kind: "ready" });
  * Starts a supervisor with three fake replicas in mid-transfer. Without `knownRules` they imitate an older version,
  * which exits on the unknown `lead-on` request.
  */
-async function handingOver(t: TestContext, ...knownRules: readonly string[]): Promise<Supervisor> {
+async function startDuringLeadershipTransfer(
+  t: TestContext,
+  ...knownRules: readonly string[]
+): Promise<Supervisor> {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-named-"));
   const plans = [1, 2, 3].map((id) => {
     const name = `order-${id}`;
-    const command = [process.execPath, "-e", replica, `${id}`, join(directory, "handed-over"), ...knownRules];
+    const command = [
+      process.execPath,
+      "-e",
+      fakeReplicaScript,
+      `${id}`,
+      join(directory, "handed-over"),
+      ...knownRules,
+    ];
     const log = new ProcessLog(join(directory, `${name}.log`), name);
     return { name, role: "order", id, host: "127.0.0.1", port: 0, command, log } as const;
   });
@@ -70,7 +80,7 @@ async function handingOver(t: TestContext, ...knownRules: readonly string[]): Pr
   return supervisor;
 }
 
-const marketOf = (supervisor: Supervisor): ControlledMarket => ({
+const controlledMarket = (supervisor: Supervisor): ControlledMarket => ({
   supervisor,
   repairs: new StoreRepair(supervisor, () => undefined),
   replicas: undefined,
@@ -78,9 +88,9 @@ const marketOf = (supervisor: Supervisor): ControlledMarket => ({
 });
 
 test("during a leadership transfer, `cut leader` cuts the links of the new leader", async (t) => {
-  const supervisor = await handingOver(t, "2");
+  const supervisor = await startDuringLeadershipTransfer(t, "2");
   const request = { verb: "cut", a: "leader", b: "followers", oneWay: true } as const;
-  const reply = await handleControlRequest(marketOf(supervisor), request);
+  const reply = await handleControlRequest(controlledMarket(supervisor), request);
   assert.deepEqual(supervisor.links.cuts, [
     { from: "order-3", to: "order-1" },
     { from: "order-3", to: "order-2" },
@@ -89,14 +99,14 @@ test("during a leadership transfer, `cut leader` cuts the links of the new leade
 });
 
 test("`kill leader` kills the next leader during a leadership transfer, and names the killed process", async (t) => {
-  const supervisor = await handingOver(t, "2");
+  const supervisor = await startDuringLeadershipTransfer(t, "2");
   const request = { verb: "kill", name: "leader", stayDown: true } as const;
-  const reply = await handleControlRequest(marketOf(supervisor), request);
+  const reply = await handleControlRequest(controlledMarket(supervisor), request);
   assert.match(reply.kind === "done" ? reply.message : "", /^order-3 was killed/);
 });
 
 test("while there is no leader, `start followers` names the replicas that are down and suggests `start all`", async (t) => {
-  const supervisor = await handingOver(t, "2");
+  const supervisor = await startDuringLeadershipTransfer(t, "2");
   for (const name of ["order-1", "order-3"]) supervisor.process(name)?.kill(true);
   while (supervisor.processes.some(({ pid }, i) => i !== 1 && pid !== undefined)) await sleep(5);
   assert.match(
@@ -106,8 +116,8 @@ test("while there is no leader, `start followers` names the replicas that are do
 });
 
 test("`kill leader` does not wait for an older replica that cannot be asked to keep its leadership", async (t) => {
-  const supervisor = await handingOver(t);
+  const supervisor = await startDuringLeadershipTransfer(t);
   const request = { verb: "kill", name: "leader", stayDown: true } as const;
-  const reply = await handleControlRequest(marketOf(supervisor), request);
+  const reply = await handleControlRequest(controlledMarket(supervisor), request);
   assert.match(reply.kind === "done" ? reply.message : "", /^order-1 was killed/);
 });

@@ -19,7 +19,7 @@ const keepLeadingMs = 1_000;
  * Without that agreement, a leader in mid-transfer could be a follower by the time the subcommand takes effect. Returns
  * `null` if there was no leader within `leaderTimeoutMs`.
  */
-async function stableLeader(supervisor: Supervisor): Promise<string | null> {
+async function awaitStableLeader(supervisor: Supervisor): Promise<string | null> {
   const untilMs = performance.now() + leaderTimeoutMs;
   for (;;) {
     const { leader, processes } = await supervisor.status();
@@ -40,10 +40,10 @@ const needsLeader = (name: string): boolean => name === "leader" || name === "fo
  * The fields needed to select a process by name. Both this host's processes and the status rows of other hosts have
  * them.
  */
-type Selectable = Pick<SupervisedProcess, "name" | "role" | "life">;
+type SelectableProcess = Pick<SupervisedProcess, "name" | "role" | "life">;
 
 /** Explains why `leader` and `followers` currently match no process, and what to do. */
-function noLeaderMessage(processes: readonly Selectable[]): string {
+function noLeaderMessage(processes: readonly SelectableProcess[]): string {
   const replicas = processes.filter(({ role }) => role === "order");
   const down = replicas.filter(({ life }) => life === "down" || life === "failed");
   if (down.length === 0) return "There is no leader at the moment. Try again, or name a process.";
@@ -60,12 +60,12 @@ export async function selectProcesses(
   supervisor: Supervisor,
   ...names: readonly string[]
 ): Promise<readonly (readonly SupervisedProcess[] | string)[]> {
-  const leader = names.some(needsLeader) ? await stableLeader(supervisor) : null;
+  const leader = names.some(needsLeader) ? await awaitStableLeader(supervisor) : null;
   return names.map((name) => processesNamed(name, supervisor.processes, leader));
 }
 
 /** Resolves a name to processes. `leader` is the name of the current leader, if there is one. */
-export function processesNamed<Process extends Selectable>(
+export function processesNamed<Process extends SelectableProcess>(
   given: string,
   processes: readonly Process[],
   leader: string | null,

@@ -1,6 +1,6 @@
 /** Explains why the public port cannot be used. */
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
-import { portProblem } from "../../../lib/net/port-blocks.ts";
+import { probePortError } from "../../../lib/net/port-blocks.ts";
 
 /** Builds the error for an unavailable public port from the operating system's error code. */
 export function publicPortFailure(host: string, port: number, problem: string): Error {
@@ -32,6 +32,6 @@ export function publicPortFailure(host: string, port: number, problem: string): 
 
 /** Throws `CommandFailure` if the public port is not available. */
 export async function requirePublicPort(host: string, port: number): Promise<void> {
-  const problem = await portProblem(host, port);
+  const problem = await probePortError(host, port);
   if (problem !== undefined) throw publicPortFailure(host, port, problem);
 }

@@ -10,26 +10,26 @@ import type { ObservedEvent } from "../../../protocol/timeline.ts";
 import { ProcessLog } from "./process-log.ts";
 import { isStoppedBySignal, SupervisedProcess } from "./supervised-process.ts";
 
-const program = `
+const childScript = `
 process.on("message", ({ kind }) => { if (kind === "stop") process.exit(0); });
 process.on("disconnect", () => process.exit(1));
 process.send({ kind: "ready" });
 `;
 
-interface Started {
+interface StartedProcess {
   readonly process: SupervisedProcess;
   /** Resolves when the process has become ready again since the last call. */
   ready(): Promise<void>;
 }
 
 /** A script that exits with code 1 after it is ready, as a replica does after a failed fsync. */
-const failing = `
+const exitAfterReadyScript = `
 process.on("message", ({ kind }) => { if (kind === "watch") process.exit(1); });
 process.send({ kind: "ready" });
 `;
 
 /** A script that kills itself right after sending `ready` on its first run, and never sends `ready` on later runs. */
-const hasty = `
+const dieAfterFirstReadyScript = `
 const { existsSync, writeFileSync } = require("node:fs");
 const lived = process.argv[1] + ".lived";
 if (existsSync(lived)) process.on("message", () => {});
@@ -39,11 +39,11 @@ else {
 }
 `;
 
-function start(
+function startSupervisedProcess(
   t: TestContext,
-  script = program,
+  script = childScript,
   happened: (kind: ObservedEvent["event"]["kind"]) => void = () => undefined,
-): Started {
+): StartedProcess {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-supervised-"));
   const log = new ProcessLog(join(directory, "order-1.log"), "order-1");
   let next = Promise.withResolvers<void>();
@@ -91,7 +91,7 @@ function isAlive(pid: number): boolean {
 }
 
 test("`stop` waits for the current child process to exit, even if the process was killed and restarted before", async (t) => {
-  const { process: supervised, ready } = start(t);
+  const { process: supervised, ready } = startSupervisedProcess(t);
   await ready();
   const first = supervised.pid;
   supervised.kill(false);
@@ -105,7 +105,7 @@ test("`stop` waits for the current child process to exit, even if the process wa
 });
 
 test("a process that was killed with --stay-down can be started immediately", async (t) => {
-  const { process: supervised, ready } = start(t);
+  const { process: supervised, ready } = startSupervisedProcess(t);
   await ready();
   const first = supervised.pid;
   supervised.kill(true);
@@ -116,7 +116,7 @@ test("a process that was killed with --stay-down can be started immediately", as
 });
 
 test("a process stays down if it is killed, told to start, and stopped again before it has exited", async (t) => {
-  const { process: supervised, ready } = start(t);
+  const { process: supervised, ready } = startSupervisedProcess(t);
   await ready();
   supervised.kill(true);
   assert.ok(supervised.restart());
@@ -126,7 +126,7 @@ test("a process stays down if it is killed, told to start, and stopped again bef
 });
 
 test("a replica that exits by itself, as after a failed fsync, is restarted each time", async (t) => {
-  const { process: supervised, ready } = start(t, failing);
+  const { process: supervised, ready } = startSupervisedProcess(t, exitAfterReadyScript);
   for (let starts = 1; starts <= 4; starts++) {
     await ready();
     assert.equal(supervised.restarts, starts - 1);
@@ -142,7 +142,10 @@ test("a `ready` message that arrives after its sender has exited does not mark t
     const untilMs = performance.now() + 10;
     while (performance.now() < untilMs);
   };
-  const processes = Array.from({ length: 8 }, () => start(t, hasty, busy).process);
+  const processes = Array.from(
+    { length: 8 },
+    () => startSupervisedProcess(t, dieAfterFirstReadyScript, busy).process,
+  );
   while (processes.some(({ restarts }) => restarts === 0)) await sleep(10);
   await sleep(50);
   assert.deepEqual(new Set(processes.map(({ life }) => life)), new Set(["starting"]));
@@ -150,7 +153,7 @@ test("a `ready` message that arrives after its sender has exited does not mark t
 
 test("the `process-resumed` event is emitted before the paused process continues to run", async (t) => {
   const wasStopped: boolean[] = [];
-  const { process: supervised, ready } = start(t, program, (kind) => {
+  const { process: supervised, ready } = startSupervisedProcess(t, childScript, (kind) => {
     if (kind === "process-resumed") wasStopped.push(isStoppedBySignal(present(supervised.pid, "its id")));
   });
   await ready();
@@ -163,14 +166,14 @@ test("the `process-resumed` event is emitted before the paused process continues
 });
 
 test("the supervisor ignores messages of an unknown kind from a newer child process", async (t) => {
-  const later = `process.send({ kind: "of a later version" });${program}`;
-  const { process: supervised, ready } = start(t, later);
+  const later = `process.send({ kind: "of a later version" });${childScript}`;
+  const { process: supervised, ready } = startSupervisedProcess(t, later);
   await ready();
   assert.equal(supervised.life, "ready");
 });
 
 test("a process that a signal has killed three times in a row is reported as crashing with that signal, until it is stopped", async (t) => {
-  const { process: supervised, ready } = start(t);
+  const { process: supervised, ready } = startSupervisedProcess(t);
   for (let crashes = 0; crashes < 3; crashes++) {
     await ready();
     assert.equal(supervised.crashing, undefined);

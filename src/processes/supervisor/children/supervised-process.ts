@@ -21,13 +21,13 @@ import type { Child } from "./child.ts";
 import { ConnectionTarget } from "./connection-target.ts";
 import { monotonicMs } from "./event-clock.ts";
 import {
-  becameReady,
-  exited,
+  afterExit,
+  afterReady,
+  afterSpawn,
+  afterStartRequest,
   isCrashLooping,
   type LifecycleState,
   neverStarted,
-  spawned,
-  startRequested,
 } from "./lifecycle.ts";
 import { PendingRequests } from "./pending-requests.ts";
 import type { ProcessLog } from "./process-log.ts";
@@ -79,7 +79,7 @@ const settingKinds = [
 type Setting = Extract<ToProcess, { readonly kind: (typeof settingKinds)[number] }>;
 
 /** Maps each kind of request that the supervisor sends to a process to the kind of its response. */
-interface Responses {
+interface ResponseKindByRequest {
   readonly "ask-status": "status";
   readonly "ask-metrics": "metrics";
   readonly "ask-digest": "digest";
@@ -87,14 +87,17 @@ interface Responses {
   readonly "lead-on": "lead-on-answered";
   readonly scratch: "scratch-answered";
 }
-type ResponseTo<Kind extends keyof Responses> = Extract<FromProcess, { readonly kind: Responses[Kind] }>;
-type RequestOf<Kind extends keyof Responses> = Omit<
+type ResponseTo<Kind extends keyof ResponseKindByRequest> = Extract<
+  FromProcess,
+  { readonly kind: ResponseKindByRequest[Kind] }
+>;
+type RequestOf<Kind extends keyof ResponseKindByRequest> = Omit<
   Extract<ToProcess, { readonly kind: Kind }>,
   "ticket" | "kind"
 >;
 
 /** The kinds of messages that the supervisor still handles if they arrive after their sender has exited. */
-const validAfterExit: ReadonlySet<FromProcess["kind"]> = new Set([
+const kindsValidAfterExit: ReadonlySet<FromProcess["kind"]> = new Set([
   "event",
   "requests",
   "taken",
@@ -141,7 +144,7 @@ export class SupervisedProcess {
   #startedAtMs = 0;
   #lastStatus: ProcessStatus | undefined;
   #restartTimer: NodeJS.Timeout | undefined;
-  #ended: PromiseWithResolvers<void> | undefined;
+  #exitPromise: PromiseWithResolvers<void> | undefined;
 
   constructor(plan: ProcessPlan, events: SupervisedEvents) {
     this.plan = plan;
@@ -208,7 +211,7 @@ export class SupervisedProcess {
     clearTimeout(this.#restartTimer);
     const [program, ...args] = this.plan.command;
     assert(program !== undefined, "a command has a program");
-    this.#lifecycle = spawned(this.#lifecycle);
+    this.#lifecycle = afterSpawn(this.#lifecycle);
     this.#killed = false;
     this.#isLogLost = false;
     this.#failedEntry = undefined;
@@ -221,16 +224,16 @@ export class SupervisedProcess {
       this.plan.inline?.() ??
       spawn(program, args, { stdio: ["ignore", "pipe", "pipe", "ipc"], detached: true });
     this.#child = child;
-    this.#ended = Promise.withResolvers<void>();
+    this.#exitPromise = Promise.withResolvers<void>();
     child.stdout?.on("data", (chunk: Buffer) => this.plan.log.logOutput(chunk));
     child.stderr?.on("data", (chunk: Buffer) => this.plan.log.logOutput(chunk));
     child.on("message", (message) => this.#receive(child, message as FromProcess));
     this.connections.attach(child);
     // Unlike "close", "exit" does not wait for grandchildren that hold the pipes open. Remaining output is still read.
-    child.once("exit", (code, signal) => this.#exited(child, code, signal));
+    child.once("exit", (code, signal) => this.#onExit(child, code, signal));
     child.on("error", (error) => {
       this.plan.log.logOutput(Buffer.from(`${error.message}\n`));
-      if (child.pid === undefined) this.#exited(child, null, null);
+      if (child.pid === undefined) this.#onExit(child, null, null);
     });
     if (child.pid !== undefined) this.emit({ kind: "process-started", pid: child.pid });
     this.#events.changed();
@@ -244,7 +247,7 @@ export class SupervisedProcess {
   }
 
   /** Tells the process the new list of order replicas, and stores the list in its configuration for later restarts. */
-  replicasChanged(orders: readonly ServiceAddress[]): void {
+  updateReplicas(orders: readonly ServiceAddress[]): void {
     const start = this.#settings.get("start");
     if (start?.kind !== "start" || !("orders" in start.config)) return;
     this.#settings.set("start", { ...start, config: { ...start.config, orders } as ProcessConfig });
@@ -252,7 +255,7 @@ export class SupervisedProcess {
   }
 
   /** Sends a request to the process. Resolves to `undefined` if the process is not ready, or does not respond in time. */
-  async ask<Kind extends keyof Responses>(
+  async ask<Kind extends keyof ResponseKindByRequest>(
     kind: Kind,
     request: RequestOf<Kind>,
     withinMs = responseTimeoutMs,
@@ -312,7 +315,7 @@ export class SupervisedProcess {
    */
   restart(): boolean {
     if (this.#child !== undefined && !this.#killed) return false;
-    this.#lifecycle = startRequested(this.#lifecycle);
+    this.#lifecycle = afterStartRequest(this.#lifecycle);
     this.#crash = undefined;
     this.#settings.delete("repeated-crash");
     if (this.#child === undefined) this.spawn();
@@ -353,7 +356,7 @@ export class SupervisedProcess {
     child.kill("SIGCONT");
     this.#send({ kind: "stop" });
     const timer = setTimeout(() => child.kill("SIGKILL"), withinMs);
-    await this.#ended?.promise;
+    await this.#exitPromise?.promise;
     clearTimeout(timer);
   }
 
@@ -379,21 +382,21 @@ export class SupervisedProcess {
   #receive(child: Child, message: FromProcess): void {
     // A message from an exited child may arrive after the restart. Most such messages say nothing about the new child,
     // and are dropped.
-    if (child !== this.#child && !validAfterExit.has(message.kind)) return;
+    if (child !== this.#child && !kindsValidAfterExit.has(message.kind)) return;
     switch (message.kind) {
       case "ready": {
         const nowMs = performance.now();
-        this.#lifecycle = becameReady(this.#lifecycle, nowMs);
+        this.#lifecycle = afterReady(this.#lifecycle, nowMs);
         this.#events.changed();
         this.emit({ kind: "process-ready", tookMs: Math.round(nowMs - this.#startedAtMs) });
-        this.connections.responded();
+        this.connections.recordResponse();
         return;
       }
       case "pong":
-        this.connections.responded(message.isFull);
+        this.connections.recordResponse(message.isFull);
         return;
       case "taken":
-        this.connections.acknowledged();
+        this.connections.recordAcknowledgement();
         return;
       case "event":
         this.#emitAt(message.monotonicMs, message.event);
@@ -447,10 +450,10 @@ export class SupervisedProcess {
     }
   }
 
-  #exited(child: Child, code: number | null, signal: string | null): void {
+  #onExit(child: Child, code: number | null, signal: string | null): void {
     if (this.#child !== child) return;
-    // Capture `#ended` before a restart replaces it.
-    const ended = this.#ended;
+    // Capture `#exitPromise` before a restart replaces it.
+    const ended = this.#exitPromise;
     this.#child = undefined;
     this.#previousChild = child;
     this.#requests.abandonAll();
@@ -458,7 +461,7 @@ export class SupervisedProcess {
     // Clear `isCommonStart` for the restart: the replica then starts alone, and may be needed for an election at once.
     if (start?.kind === "start" && "isCommonStart" in start.config)
       this.#settings.set("start", { ...start, config: { ...start.config, isCommonStart: false } });
-    const { lifecycle, restartInMs } = exited(this.#lifecycle, performance.now());
+    const { lifecycle, restartInMs } = afterExit(this.#lifecycle, performance.now());
     this.#lifecycle = lifecycle;
     this.emit({ kind: "process-exited", code, signal, wanted: lifecycle.desired === "down", restartInMs });
     if (restartInMs === 0) this.spawn();

@@ -9,7 +9,7 @@ import { type LinkRules, noLinkRules } from "../../../lib/net/link-faults.ts";
 import { within } from "../../../lib/waiting.ts";
 import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
 import type { Certificate, ClusterStatus, DiskUsage, ProcessConfig } from "../../../protocol/process.ts";
-import { highestLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
+import { highestWatchLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
 import type { ObservedEvent, TimelineEvent } from "../../../protocol/timeline.ts";
 import type { NamedDigest } from "../control/control.ts";
 import { digestTimeoutMs } from "../control/control.ts";
@@ -17,7 +17,7 @@ import type { HighestPosition } from "../data-directory/highest-position.ts";
 import { clusterStatus, type NamedMarket } from "./cluster-status.ts";
 import type { ConnectionTarget } from "./connection-target.ts";
 import { EventClock, monotonicMs } from "./event-clock.ts";
-import { rulesFor } from "./link-rules.ts";
+import { linkRulesForProcess } from "./link-rules.ts";
 import { type HostStatus, mergeHostStatuses } from "./merge-host-statuses.ts";
 import { type ProcessPlan, SupervisedProcess } from "./supervised-process.ts";
 import { Watchdog } from "./watchdog.ts";
@@ -61,7 +61,7 @@ export class Supervisor {
   readonly #market: NamedMarket;
   readonly #watchdog: Watchdog | undefined;
   #processes: readonly SupervisedProcess[];
-  readonly #timeline: (event: TimelineEvent) => void;
+  readonly #onTimelineEvent: (event: TimelineEvent) => void;
   readonly #clock = new EventClock();
   readonly #started: PromiseWithResolvers<void> = Promise.withResolvers();
   #links = noLinkRules;
@@ -88,16 +88,16 @@ export class Supervisor {
   ) {
     this.highestPosition = highestPosition;
     this.#market = market;
-    this.#timeline = timeline;
-    this.#processes = plans.map((plan) => this.#create(plan));
+    this.#onTimelineEvent = timeline;
+    this.#processes = plans.map((plan) => this.#createProcess(plan));
     this.isStandalone = plans.some(({ inline }) => inline !== undefined);
     this.#watchdog = this.isStandalone ? undefined : new Watchdog(run);
     for (const process of this.#processes) process.spawn();
   }
 
-  #create(plan: ProcessPlan): SupervisedProcess {
+  #createProcess(plan: ProcessPlan): SupervisedProcess {
     const process = new SupervisedProcess(plan, {
-      reached: (position) => this.reached(position),
+      reached: (position) => this.recordReachedPosition(position),
       onEvent: (observed) => {
         const published = this.#publish(observed);
         if (!isRequestEvent(observed.event)) plan.log.logEvent(published);
@@ -114,7 +114,7 @@ export class Supervisor {
    * Records that a replica on any host has applied the commands up to `position`. If that is a new maximum, this host's
    * replicas are told.
    */
-  reached(position: number): void {
+  recordReachedPosition(position: number): void {
     if (this.highestPosition.raise(position))
       for (const process of this.#processes) this.#sendHighestPosition(process);
   }
@@ -126,7 +126,7 @@ export class Supervisor {
 
   #publish({ monotonicMs, process, event }: ObservedEvent): TimelineEvent {
     const published = { at: this.#clock.unixMs(monotonicMs), process, event };
-    this.#timeline(published);
+    this.#onTimelineEvent(published);
     return published;
   }
 
@@ -141,13 +141,13 @@ export class Supervisor {
 
   /** Starts an additional process. It is listed after the existing processes with the same role. */
   add(plan: ProcessPlan, config: ProcessConfig): void {
-    const process = this.#create(plan);
+    const process = this.#createProcess(plan);
     const last = this.#processes.findLastIndex(({ plan: { role } }) => role === plan.role);
     this.#processes = this.#processes.toSpliced(last + 1, 0, process);
     process.spawn();
     process.set({ kind: "start", config, hearsSignals: true });
     if (this.#remoteReplicas.length > 0)
-      process.replicasChanged([...(this.#localReplicas ?? []), ...this.#remoteReplicas]);
+      process.updateReplicas([...(this.#localReplicas ?? []), ...this.#remoteReplicas]);
     this.#sendWatchLevel(process);
   }
 
@@ -160,16 +160,16 @@ export class Supervisor {
     await process.plan.log.close();
   }
 
-  replicasChanged(orders: readonly ServiceAddress[]): void {
+  updateLocalReplicas(orders: readonly ServiceAddress[]): void {
     this.#localReplicas = orders;
     const all = [...orders, ...this.#remoteReplicas];
-    for (const process of this.#processes) process.replicasChanged(all);
+    for (const process of this.#processes) process.updateReplicas(all);
   }
 
   /** Updates the replicas of other hosts. `own` lists the replicas that this host had at startup. */
-  remoteReplicasChanged(own: readonly ServiceAddress[], orders: readonly ServiceAddress[]): void {
+  updateRemoteReplicas(own: readonly ServiceAddress[], orders: readonly ServiceAddress[]): void {
     this.#remoteReplicas = orders;
-    this.replicasChanged(this.#localReplicas ?? own);
+    this.updateLocalReplicas(this.#localReplicas ?? own);
   }
 
   /** The metrics of this host and its processes. */
@@ -243,7 +243,7 @@ export class Supervisor {
   }
 
   #sendWatchLevel(process: SupervisedProcess): void {
-    const level = highestLevel([...this.#watchers.values()]);
+    const level = highestWatchLevel([...this.#watchers.values()]);
     process.set({ kind: "watch", on: level !== "off", requests: level === "requests" });
   }
 
@@ -260,11 +260,13 @@ export class Supervisor {
     const before = this.#links;
     this.#links = rules;
     const affected = this.#processes.filter(({ plan: { name } }) => {
-      return rulesFor(before, name) !== noLinkRules || rulesFor(rules, name) !== noLinkRules;
+      return (
+        linkRulesForProcess(before, name) !== noLinkRules || linkRulesForProcess(rules, name) !== noLinkRules
+      );
     });
     for (const process of affected) {
       const { name: self } = process.plan;
-      process.set({ kind: "links", self, rules: rulesFor(rules, self) });
+      process.set({ kind: "links", self, rules: linkRulesForProcess(rules, self) });
     }
     await Promise.all(affected.map((process) => process.ask("ask-status", {})));
   }
@@ -302,7 +304,7 @@ export class Supervisor {
     };
   }
 
-  async digests(): Promise<readonly NamedDigest[]> {
+  async collectDigests(): Promise<readonly NamedDigest[]> {
     const replicas = this.#processes.filter(({ plan }) => plan.role === "order");
     return await Promise.all(
       replicas.map(async (replica) => {

@@ -8,7 +8,7 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 
-const script = `
+const watchdogScript = `
 trap '' INT TERM HUP QUIT
 pids=
 while read -r line; do pids=$line; done
@@ -63,7 +63,7 @@ export class Watchdog {
 
   #start(): void {
     if (this.#closed) return;
-    const shell = spawn("/bin/sh", ["-c", script, "bazaar-watchdog", this.#run], {
+    const shell = spawn("/bin/sh", ["-c", watchdogScript, "bazaar-watchdog", this.#run], {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,
     });

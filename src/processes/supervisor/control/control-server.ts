@@ -7,9 +7,9 @@ import { chmodSync, rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { LineReader } from "../../../lib/line-reader.ts";
 import type { Address } from "../../../lib/net/address.ts";
-import { secureServer } from "../../../lib/net/secure-link.ts";
+import { createSecureServer } from "../../../lib/net/secure-link.ts";
 import { closeServer, listen } from "../../../lib/net/server-socket.ts";
-import { highestLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
+import { highestWatchLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 import {
   type ControlKind,
@@ -67,7 +67,7 @@ export class ControlServer {
     { host, port, key }: Required<Address>,
     events: ControlEvents,
   ): Promise<ControlServer> {
-    const server = secureServer(key);
+    const server = createSecureServer(key);
     const control = new ControlServer("", server, events);
     server.on("secureConnection", (socket: Socket) => control.#accept(socket));
     await listen(server, { host, port });
@@ -128,7 +128,7 @@ export class ControlServer {
   }
 
   #watchersChanged(): void {
-    this.#events.watched(highestLevel(Array.from(this.#watchers.values(), ({ level }) => level)));
+    this.#events.watched(highestWatchLevel(Array.from(this.#watchers.values(), ({ level }) => level)));
   }
 
   #reply(socket: Socket, reply: ControlReply): void {

@@ -10,7 +10,7 @@ import { hash, randomBytes } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
-import { systemCode } from "../../../lib/failure.ts";
+import { systemErrorCode } from "../../../lib/failure.ts";
 import { writeDurably } from "../../../lib/files/durable-file.ts";
 
 const hashFile = "token-hash";
@@ -37,8 +37,8 @@ function readText(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8").trim();
   } catch (error) {
-    if (systemCode(error) === undefined) throw error;
-    return systemCode(error) === "ENOENT" || systemCode(error) === "ENOTDIR" ? undefined : "";
+    if (systemErrorCode(error) === undefined) throw error;
+    return systemErrorCode(error) === "ENOENT" || systemErrorCode(error) === "ENOTDIR" ? undefined : "";
   }
 }
 

@@ -9,7 +9,7 @@ import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
-import { systemCode } from "../../../lib/failure.ts";
+import { systemErrorCode } from "../../../lib/failure.ts";
 import { dayMs } from "../../../lib/iso-time.ts";
 import type { Certificate } from "../../../protocol/process.ts";
 
@@ -28,7 +28,7 @@ async function readPair(paths: CertificatePaths): Promise<Certificate | Problem>
     try {
       texts[name] = await readFile(paths[name], "utf8");
     } catch (error) {
-      return { problem: `--tls-${name} ${paths[name]} cannot be read: ${systemCode(error) ?? error}.` };
+      return { problem: `--tls-${name} ${paths[name]} cannot be read: ${systemErrorCode(error) ?? error}.` };
     }
   }
   return texts;

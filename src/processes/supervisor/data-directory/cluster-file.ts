@@ -22,7 +22,7 @@ export const dataFormat = 1;
  */
 export const largeDataFormat = 2;
 
-const orderCounts: readonly number[] = [1, 3, 5];
+const allowedReplicaCounts: readonly number[] = [1, 3, 5];
 
 /**
  * The ways to replicate a market's log: embedded Raft, an external engine (etcd or PostgreSQL), or the course's unsafe
@@ -104,18 +104,18 @@ function isReplicaList(value: unknown): boolean {
   );
 }
 
-function canonical(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(canonical);
+function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
   if (typeof value !== "object" || value === null) return value;
   const entries = Object.entries(value).filter(([, inner]) => inner !== undefined);
   entries.sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(entries.map(([key, inner]) => [key, canonical(inner)]));
+  return Object.fromEntries(entries.map(([key, inner]) => [key, withSortedKeys(inner)]));
 }
 
 /** Hashes a market definition, or a part of one, regardless of the order of its fields. */
 export function marketHash(market: unknown): string {
   return createHash("sha256")
-    .update(JSON.stringify(canonical(market)))
+    .update(JSON.stringify(withSortedKeys(market)))
     .digest("hex");
 }
 
@@ -146,8 +146,8 @@ export function parseClusterFile(text: string): ParsedClusterFile {
     add("cluster", "must be 32 hexadecimal digits");
   }
   if (!engines.some((one) => one === engine)) add("engine", `must be one of ${engines.join(", ")}`);
-  if (typeof orders !== "number" || !orderCounts.includes(orders)) {
-    add("orders", `must be one of ${orderCounts.join(", ")}`);
+  if (typeof orders !== "number" || !allowedReplicaCounts.includes(orders)) {
+    add("orders", `must be one of ${allowedReplicaCounts.join(", ")}`);
   }
   const { replicas, nextReplica } = parsed as Record<string, unknown>;
   if (replicas !== undefined && !isReplicaList(replicas))
@@ -183,7 +183,7 @@ export function clusterDifferences(
   if (requested.orders !== undefined && requested.orders !== orders) {
     differences.push(`it has ${orders} order replicas, and --orders says ${requested.orders}`);
   }
-  if (requested.market !== undefined && !isMarketOf(file, requested.market)) {
+  if (requested.market !== undefined && !wasCreatedWithMarket(file, requested.market)) {
     differences.push(...marketDifferences(file.market, definitionHead(requested.market)));
   }
   return differences;
@@ -191,11 +191,11 @@ export function clusterDifferences(
 
 /** Whether `market` is an edited version of the market that the cluster was created with. */
 export function isEditedMarket(file: ClusterFile, market: MarketDefinition | undefined): boolean {
-  return market !== undefined && market.name === file.market.name && !isMarketOf(file, market);
+  return market !== undefined && market.name === file.market.name && !wasCreatedWithMarket(file, market);
 }
 
 /** Whether the cluster was created with `market`, which is either a complete definition or the file's own `market` field. */
-function isMarketOf(file: ClusterFile, market: MarketDefinition): boolean {
+function wasCreatedWithMarket(file: ClusterFile, market: MarketDefinition): boolean {
   const { items, itemCount } = file.market;
   if (file.definitionHash !== undefined && market.itemCount === undefined) {
     return formatHash(definitionHash(market)) === file.definitionHash;

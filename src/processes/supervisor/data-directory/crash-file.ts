@@ -4,39 +4,39 @@
  */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { systemCode } from "../../../lib/failure.ts";
+import { systemErrorCode } from "../../../lib/failure.ts";
 import { writeDurably } from "../../../lib/files/durable-file.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 import type { Crash } from "../../../protocol/crash.ts";
 
-const pathIn = (directory: string): string => join(directory, "crash.json");
+const crashFilePath = (directory: string): string => join(directory, "crash.json");
 
-function lastCrash(directory: string): (Crash & { readonly isRepeated: boolean }) | undefined {
+function readLastCrash(directory: string): (Crash & { readonly isRepeated: boolean }) | undefined {
   try {
-    return JSON.parse(readTextFile(pathIn(directory)) ?? "");
+    return JSON.parse(readTextFile(crashFilePath(directory)) ?? "");
   } catch {
     return undefined; // The file is missing or damaged.
   }
 }
 
 /** Returns the last crash if the crash before it happened at the same log entry, and otherwise `undefined`. */
-export function repeatedCrash(directory: string): Crash | undefined {
-  const crash = lastCrash(directory);
+export function readRepeatedCrash(directory: string): Crash | undefined {
+  const crash = readLastCrash(directory);
   return crash?.isRepeated ? crash : undefined;
 }
 
 /** Stores a crash in `crash.json`. Does nothing if the crash did not happen while applying a log entry. */
 export function recordCrash(directory: string, crash: Crash): void {
   if (crash.entry === undefined) return;
-  const isRepeated = crash.entry === lastCrash(directory)?.entry;
+  const isRepeated = crash.entry === readLastCrash(directory)?.entry;
   try {
-    writeDurably(pathIn(directory), JSON.stringify({ ...crash, isRepeated }));
+    writeDurably(crashFilePath(directory), JSON.stringify({ ...crash, isRepeated }));
   } catch (error) {
     // Ignore file system errors: the disk may be full.
-    if (systemCode(error) === undefined) throw error;
+    if (systemErrorCode(error) === undefined) throw error;
   }
 }
 
 export function forgetCrash(directory: string): void {
-  rmSync(pathIn(directory), { force: true });
+  rmSync(crashFilePath(directory), { force: true });
 }

@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
-import { OperatingFailure, systemCode } from "../../../lib/failure.ts";
+import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
 import { poll } from "../../../lib/waiting.ts";
 import { type DirectoryLock, lockDirectory } from "../../../storage/sqlite/file/directory-lock.ts";
 import { orderName } from "./data-directory.ts";
@@ -66,6 +66,6 @@ function isRunning(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch (error) {
-    return systemCode(error) === "EPERM"; // The process runs as another user.
+    return systemErrorCode(error) === "EPERM"; // The process runs as another user.
   }
 }

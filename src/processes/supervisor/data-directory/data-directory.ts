@@ -16,7 +16,7 @@ import { accessSync, chmodSync, constants, existsSync, readdirSync, readFileSync
 import { join } from "node:path";
 import { present } from "../../../lib/assert.ts";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
-import { OperatingFailure, systemCode } from "../../../lib/failure.ts";
+import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
 import { writeDurably } from "../../../lib/files/durable-file.ts";
 import { makeDirectory, syncDirectory } from "../../../lib/files/sync-directory.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
@@ -41,7 +41,7 @@ import {
   parseClusterFile,
   replicasOf,
 } from "./cluster-file.ts";
-import { firstIdOf } from "./host-record.ts";
+import { firstProcessIdOfHost } from "./host-record.ts";
 
 export const orderName = (id: number): string => `order-${id}`;
 /** The folder in the data directory that holds the scratch market during a warm-up. */
@@ -96,17 +96,17 @@ const systemEntries = {
   git: /^\.(gitkeep|keep)$/,
 };
 
-const isIgnored = (entry: string): boolean =>
+const isIgnorableEntry = (entry: string): boolean =>
   [leftoverPattern, ...Object.values(systemEntries)].some((pattern) => pattern.test(entry));
 
-const isReplica = (entry: string): boolean => /^order-\d+$/.test(entry);
+const isReplicaDirectoryName = (entry: string): boolean => /^order-\d+$/.test(entry);
 
 /** Runs `use`, and turns a system error, such as a missing permission, into a `CommandFailure` that shows `advice`. */
 function withDirectoryErrors<T>(directory: string, advice: string, use: () => T): T {
   try {
     return use();
   } catch (error) {
-    if (systemCode(error) === undefined) throw error;
+    if (systemErrorCode(error) === undefined) throw error;
     throw usageFailure(
       `The data directory ${directory} cannot be used: ${(error as Error).message}.`,
       advice,
@@ -119,12 +119,13 @@ function makePrivate(directory: string): void {
   try {
     chmodSync(directory, 0o700);
   } catch (error) {
-    if (systemCode(error) !== "EPERM") throw error;
+    if (systemErrorCode(error) !== "EPERM") throw error;
     // The directory belongs to another user, as a mounted volume's root does, so its mode cannot be changed. Make its
     // contents private instead, through the umask, which child processes inherit.
     accessSync(directory, constants.W_OK);
     process.umask(0o077);
-    for (const entry of readdirSync(directory).filter(isReplica)) chmodSync(join(directory, entry), 0o700);
+    for (const entry of readdirSync(directory).filter(isReplicaDirectoryName))
+      chmodSync(join(directory, entry), 0o700);
   }
 }
 
@@ -150,7 +151,7 @@ export function prepareForRestore(directory: string): void {
   });
   const advice = "Restore into an empty or new directory with --data DIR. Nothing was changed.";
   if (entries.includes(clusterJson)) throw usageFailure(`${directory} already contains a market.`, advice);
-  const examples = entries.filter((entry) => !isIgnored(entry)).slice(0, 3);
+  const examples = entries.filter((entry) => !isIgnorableEntry(entry)).slice(0, 3);
   if (examples.length > 0 && !entries.includes(restoringMarker)) {
     throw usageFailure(`${directory} is not empty (it contains ${examples.join(", ")}).`, advice);
   }
@@ -170,11 +171,11 @@ export function refuseInterruptedRestore(directory: string): void {
 }
 
 function refuseOtherFiles(directory: string, entries: readonly string[]): void {
-  const others = entries.filter((entry) => !isIgnored(entry));
+  const others = entries.filter((entry) => !isIgnorableEntry(entry));
   if (others.length === 0) return;
   refuseInterruptedRestore(directory);
   const examples = others.slice(0, 3).join(", ");
-  if (others.some(isReplica)) {
+  if (others.some(isReplicaDirectoryName)) {
     throw usageFailure(
       `${directory} contains replicas (${examples}) but no ${clusterJson}, so it cannot be started.`,
       `Restore its ${clusterJson}, or create a new market in another directory with \`bazaar up --data DIR\`. Nothing was changed.`,
@@ -310,7 +311,7 @@ async function buildCluster(
   build: (replicas: readonly PlannedReplica[]) => Promise<Omit<ClusterFile, "cluster" | "orders">>,
 ): Promise<OpenedCluster> {
   writeDurably(join(directory, marker.name), marker.text);
-  for (const entry of readdirSync(directory).filter(isReplica))
+  for (const entry of readdirSync(directory).filter(isReplicaDirectoryName))
     rmSync(join(directory, entry), { recursive: true });
   writeDurably(join(directory, secretFile), `${secret}\n`);
   const bootstrapIds = replicaIds(orders, host);
@@ -337,7 +338,7 @@ async function buildCluster(
  * start at 1.
  */
 export function replicaIds(orders: number, host: HostIdentity | undefined): readonly number[] {
-  const first = firstIdOf(host?.number ?? 1);
+  const first = firstProcessIdOfHost(host?.number ?? 1);
   return Array.from({ length: orders }, (_, i) => first + i);
 }
 

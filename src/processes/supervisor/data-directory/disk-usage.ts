@@ -21,7 +21,7 @@ const measurementCacheMs = 1_000;
  * Free space is sampled every `everyMs`. The disk's fill rate is estimated from a window of samples between `minMs` and
  * `maxMs` long.
  */
-const trend = { everyMs: 5 * 60_000, minMs: 3_600_000, maxMs: 6 * 3_600_000 } as const;
+const fillRateWindow = { everyMs: 5 * 60_000, minMs: 3_600_000, maxMs: 6 * 3_600_000 } as const;
 
 /** Whether disk space is so low, or shrinking so fast, that the operator should free some. */
 export function isDiskSpaceLow({ freeBytes, fullInSeconds = Number.POSITIVE_INFINITY }: DiskUsage): boolean {
@@ -32,11 +32,12 @@ export function isDiskSpaceLow({ freeBytes, fullInSeconds = Number.POSITIVE_INFI
  * Returns the disk space used by a file or a directory tree, in bytes. A file that is deleted during the scan counts as
  * empty.
  */
-async function bytesOf(path: string, statOf = lstat): Promise<number> {
+async function measureBytesOnDisk(path: string, statOf = lstat): Promise<number> {
   const found = await statOf(path).catch(() => undefined);
   let bytes = (found?.blocks ?? 0) * statBlockBytes;
   if (found?.isDirectory())
-    for (const name of await readdir(path).catch(() => [])) bytes += await bytesOf(join(path, name));
+    for (const name of await readdir(path).catch(() => []))
+      bytes += await measureBytesOnDisk(join(path, name));
   return bytes;
 }
 
@@ -52,7 +53,7 @@ export async function measureDisk(directory: string): Promise<DiskUsage> {
     if (name === warmUpFolder) continue;
     const path = join(directory, name);
     const isReplica = /^order-\d+$/.test(name);
-    dataBytes += await bytesOf(path, isReplica ? stat : lstat);
+    dataBytes += await measureBytesOnDisk(path, isReplica ? stat : lstat);
     const disk = isReplica ? await statfs(path).catch(() => undefined) : undefined;
     if (disk !== undefined && disk.bavail * disk.bsize < fullest.bavail * fullest.bsize) fullest = disk;
   }
@@ -72,7 +73,7 @@ export function diskSamples({ dataBytes, freeBytes, totalBytes }: DiskUsage): re
 export class DiskMonitor {
   readonly #measure: () => Promise<DiskUsage>;
   readonly #now: () => number;
-  readonly #timer = setInterval(() => void this.usage(), trend.everyMs).unref();
+  readonly #timer = setInterval(() => void this.usage(), fillRateWindow.everyMs).unref();
   #history: { readonly atMs: number; readonly freeBytes: number }[] = [];
   #latest: DiskUsage | undefined;
   #pendingMeasurement: Promise<unknown> | undefined;
@@ -106,12 +107,13 @@ export class DiskMonitor {
 
   #forecast({ freeBytes }: DiskUsage): Pick<DiskUsage, "fullInSeconds"> {
     const nowMs = this.#now();
-    this.#history = this.#history.filter(({ atMs }) => nowMs - atMs <= trend.maxMs);
+    this.#history = this.#history.filter(({ atMs }) => nowMs - atMs <= fillRateWindow.maxMs);
     const last = this.#history.at(-1);
-    if (last === undefined || nowMs - last.atMs >= trend.everyMs)
+    if (last === undefined || nowMs - last.atMs >= fillRateWindow.everyMs)
       this.#history.push({ atMs: nowMs, freeBytes });
     const [first] = this.#history;
-    if (first === undefined || nowMs - first.atMs < trend.minMs || first.freeBytes <= freeBytes) return {};
+    if (first === undefined || nowMs - first.atMs < fillRateWindow.minMs || first.freeBytes <= freeBytes)
+      return {};
     const bytesPerSecond = (first.freeBytes - freeBytes) / ((nowMs - first.atMs) / 1_000);
     return { fullInSeconds: Math.round(freeBytes / bytesPerSecond) };
   }

@@ -8,17 +8,17 @@
 
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { systemCode } from "../../../lib/failure.ts";
+import { systemErrorCode } from "../../../lib/failure.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 
 /** The highest position assumed by a host that has just joined. It knows only that the market was bootstrapped. */
 export const newHostPosition = 1;
 
-const pathIn = (directory: string): string => join(directory, "highest-position");
+const positionFilePath = (directory: string): string => join(directory, "highest-position");
 
 /** Reads the stored position. Returns 0 if the file is missing or damaged. */
 export function readHighestPosition(directory: string): number {
-  return Number(/^\d{1,16}(?=\n$)/.exec(readTextFile(pathIn(directory)) ?? "")?.[0] ?? 0);
+  return Number(/^\d{1,16}(?=\n$)/.exec(readTextFile(positionFilePath(directory)) ?? "")?.[0] ?? 0);
 }
 
 export class HighestPosition {
@@ -28,7 +28,7 @@ export class HighestPosition {
   #writing: Promise<void> | undefined;
 
   constructor(directory: string) {
-    this.#path = pathIn(directory);
+    this.#path = positionFilePath(directory);
     this.#value = readHighestPosition(directory);
     this.#written = this.#value;
   }
@@ -60,7 +60,7 @@ export class HighestPosition {
       }
     } catch (error) {
       // Ignore a full or failing disk, which the replicas report. The write is retried with the next position.
-      if (systemCode(error) === undefined) throw error;
+      if (systemErrorCode(error) === undefined) throw error;
     } finally {
       this.#writing = undefined;
     }

@@ -34,9 +34,12 @@ export const hostKey = (name: string): string => `${hostsPrefix}${name}`;
  * at 11, and so on.
  */
 const idsPerHost = 10;
-export const firstIdOf = (hostNumber: number): number => (hostNumber - 1) * idsPerHost + 1;
+export const firstProcessIdOfHost = (hostNumber: number): number => (hostNumber - 1) * idsPerHost + 1;
 
 /** Returns the addresses of another host's order replicas. `key` encrypts the connections between hosts. */
-export function addressesOf({ address, orders }: HostRecord, key: string): readonly ServiceAddress[] {
+export function replicaAddressesOfHost(
+  { address, orders }: HostRecord,
+  key: string,
+): readonly ServiceAddress[] {
   return orders.map(({ id, name, port }) => ({ id, name, host: address, port, key }));
 }

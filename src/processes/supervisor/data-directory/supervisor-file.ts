@@ -6,7 +6,7 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
-import type { SettingInForce } from "../../../lib/command-line/setting.ts";
+import type { EffectiveSetting } from "../../../lib/command-line/setting.ts";
 import { writeDurably } from "../../../lib/files/durable-file.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 import { parseJsonObject } from "../../../lib/json-object.ts";
@@ -26,7 +26,7 @@ export interface SupervisorFile {
    */
   readonly localToken?: string;
   /** The settings that the market was started with. Supervisors of older versions do not write them. */
-  readonly settings?: readonly SettingInForce[];
+  readonly settings?: readonly EffectiveSetting[];
 }
 
 const fileName = "supervisor.json";
@@ -73,7 +73,7 @@ export function removeSupervisorFile(directory: string, socket: string): void {
  * The path of the control socket: in the data directory or, if that path is too long for a socket, in a private
  * temporary directory.
  */
-export function chooseSocket(directory: string): string {
+export function chooseSocketPath(directory: string): string {
   const inside = join(directory, socketName);
   if (Buffer.byteLength(inside) <= socketPathBytesMax) return inside;
   return join(mkdtempSync(join(tmpdir(), socketDirectoryPrefix)), socketName);

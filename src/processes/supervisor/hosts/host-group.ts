@@ -21,7 +21,7 @@ import {
 } from "../control/control.ts";
 import { ControlServer } from "../control/control-server.ts";
 import { orderName } from "../data-directory/data-directory.ts";
-import { addressesOf, type HostRecord } from "../data-directory/host-record.ts";
+import { type HostRecord, replicaAddressesOfHost } from "../data-directory/host-record.ts";
 import { type ControlledMarket, handleControlRequest } from "../requests/control-requests.ts";
 import { clockToleranceMs } from "./fitness.ts";
 import { hostMetrics } from "./host-metrics.ts";
@@ -49,11 +49,11 @@ export interface HostGroupOptions {
 export class HostGroup implements RemoteHosts {
   readonly #options: HostGroupOptions;
   readonly #engine: ObservedEngine;
-  readonly #others: OtherHosts;
+  readonly #otherHosts: OtherHosts;
   readonly #registry: HostRegistry;
   readonly #eligibility = new LeaderEligibility();
   readonly #server: ControlServer;
-  #up = new Set<string>();
+  #upHostNames = new Set<string>();
   /**
    * The other hosts' addresses and up/down states after the previous sync, as JSON. It is compared to detect changes.
    */
@@ -66,11 +66,11 @@ export class HostGroup implements RemoteHosts {
     this.#engine = observeEngine(openEngine(url), (words) =>
       this.#warn(options.name, `the engine that keeps the log: ${words}`),
     );
-    this.#others = new OtherHosts(control.key, options.publish);
+    this.#otherHosts = new OtherHosts(control.key, options.publish);
     this.#registry = new HostRegistry({
       engine: this.#engine,
       self: () => this.#buildOwnRecord(),
-      answers: (record) => this.#others.isResponding(record),
+      answers: (record) => this.#otherHosts.isResponding(record),
       synced: (self, others) => this.#onSynced(self, others),
     });
     supervisor.remoteHosts = this;
@@ -92,7 +92,7 @@ export class HostGroup implements RemoteHosts {
   get orders(): readonly ServiceAddress[] {
     const { key } = this.#options.control;
     return this.#registry.others.flatMap(({ record, isAbandoned }) =>
-      isAbandoned ? [] : addressesOf(record, key),
+      isAbandoned ? [] : replicaAddressesOfHost(record, key),
     );
   }
 
@@ -101,7 +101,7 @@ export class HostGroup implements RemoteHosts {
   }
 
   statuses(): Promise<readonly HostStatus[]> {
-    return this.#others.statuses();
+    return this.#otherHosts.statuses();
   }
 
   problems(): HostProblems {
@@ -118,7 +118,7 @@ export class HostGroup implements RemoteHosts {
   }
 
   async metrics(): Promise<readonly ProcessMetrics[]> {
-    const answers = await this.#others.metrics();
+    const answers = await this.#otherHosts.metrics();
     return hostMetrics(
       this.#options.name,
       this.#registry.others,
@@ -130,8 +130,8 @@ export class HostGroup implements RemoteHosts {
   async request(request: ControlRequest<Exclude<ControlKind, "watch">>): Promise<ControlReply> {
     if (request.verb === "member-add" && (await this.#buildOwnRecord()).isLogLost === true)
       return refused("The log is lost, and a new replica would fail too. `bazaar status` says what to do.");
-    const retired = request.verb === "member-remove" ? await this.#retire(request.name) : undefined;
-    return retired ?? (await routeRequest(this.#options.market(), this.#others, request));
+    const retired = request.verb === "member-remove" ? await this.#removeHost(request.name) : undefined;
+    return retired ?? (await routeRequest(this.#options.market(), this.#otherHosts, request));
   }
 
   /**
@@ -139,7 +139,7 @@ export class HostGroup implements RemoteHosts {
    * or go.
    */
   setWatched(level: WatchLevel): void {
-    this.#others.setWatching(level);
+    this.#otherHosts.setWatching(level);
   }
 
   /** Sends an event of this host to the other supervisors that are watching. */
@@ -148,13 +148,13 @@ export class HostGroup implements RemoteHosts {
   }
 
   async close(): Promise<void> {
-    this.#others.close();
+    this.#otherHosts.close();
     await this.#registry.close();
     await this.#server.close();
   }
 
   /** Handles `member remove HOST`. Returns `undefined` if the name is neither a host nor a replica of an unresponsive host. */
-  async #retire(name: string): Promise<ControlReply | undefined> {
+  async #removeHost(name: string): Promise<ControlReply | undefined> {
     const { others } = this.#registry;
     const host = others.find(({ record }) => record.name === name);
     if (name === this.#options.name || host?.isUp === true)
@@ -208,7 +208,8 @@ export class HostGroup implements RemoteHosts {
     const { supervisor, name } = this.#options;
     // Take the highest position only from up-to-date host records. A stale record is stored in the same engine as the
     // log, and may be as outdated as the log.
-    for (const { record, isCurrent } of hosts) if (isCurrent) supervisor.reached(record.highestPosition ?? 0);
+    for (const { record, isCurrent } of hosts)
+      if (isCurrent) supervisor.recordReachedPosition(record.highestPosition ?? 0);
     const before = this.#eligibility.obstacle;
     for (const [id, fitness] of this.#eligibility.evaluate(self, hosts))
       supervisor.process(orderName(id))?.set({ kind: "fitness", fitness });
@@ -230,13 +231,14 @@ export class HostGroup implements RemoteHosts {
 
   #onHostsChanged(hosts: readonly KnownHost[]): void {
     const { supervisor, layout } = this.#options;
-    this.#others.setHosts(hosts);
-    supervisor.remoteReplicasChanged(layout.orders, this.orders);
+    this.#otherHosts.setHosts(hosts);
+    supervisor.updateRemoteReplicas(layout.orders, this.orders);
     const up = new Set(hosts.flatMap(({ record, isUp }) => (isUp ? [record.name] : [])));
     for (const name of up)
-      if (!this.#up.has(name)) this.#warn(name, "this host is up and part of the market");
-    for (const name of this.#up) if (!up.has(name)) this.#warn(name, "this host does not answer any more");
-    this.#up = up;
+      if (!this.#upHostNames.has(name)) this.#warn(name, "this host is up and part of the market");
+    for (const name of this.#upHostNames)
+      if (!up.has(name)) this.#warn(name, "this host does not answer any more");
+    this.#upHostNames = up;
   }
 
   #warn(host: string, message: string): void {

@@ -48,14 +48,14 @@ export interface HostRegistryOptions {
   readonly synced: (self: Omit<HostRecord, "beat">, others: readonly KnownHost[]) => void;
 }
 
-const never = Number.NEGATIVE_INFINITY;
+const neverMs = Number.NEGATIVE_INFINITY;
 const isAbandonedRecord = ({ beat }: HostRecord): boolean => Date.now() - beat > abandonedAfterMs;
 
 export class HostRegistry {
   readonly #options: HostRegistryOptions;
-  readonly #observed = new Map<string, HostObservation>();
+  readonly #observationsByHost = new Map<string, HostObservation>();
   /** When the last successful read of the hosts' records began, on the monotonic clock. */
-  #readAt = never;
+  #readAt = neverMs;
   #timer: NodeJS.Timeout | undefined;
   #closed = false;
 
@@ -65,12 +65,12 @@ export class HostRegistry {
 
   get others(): readonly KnownHost[] {
     const now = performance.now();
-    return Array.from(this.#observed.values(), ({ record, changedAt, heardAt, clockOffsetMs }) => {
+    return Array.from(this.#observationsByHost.values(), ({ record, changedAt, heardAt, clockOffsetMs }) => {
       const isUp = now - heardAt < silentAfterMs;
       const isCurrent = now - changedAt < recordStaleAfterMs;
       // If the other host was ever seen running, measure its silence with the local monotonic clock. Otherwise rely on
       // the timestamp in its record.
-      const isAbandoned = heardAt === never ? isAbandonedRecord(record) : now - heardAt > abandonedAfterMs;
+      const isAbandoned = heardAt === neverMs ? isAbandonedRecord(record) : now - heardAt > abandonedAfterMs;
       return { record, isUp, isCurrent, isAbandoned, clockOffsetMs: isCurrent ? clockOffsetMs : undefined };
     });
   }
@@ -84,7 +84,7 @@ export class HostRegistry {
   /** Removes the record of a host that is gone. Rejects if the engine's request fails. */
   async remove(name: string): Promise<void> {
     await this.#options.engine.removeRecord(hostKey(name));
-    this.#observed.delete(name);
+    this.#observationsByHost.delete(name);
   }
 
   async close(): Promise<void> {
@@ -113,24 +113,24 @@ export class HostRegistry {
         name !== self.name && cluster === self.cluster;
       const records = all.filter(isOther);
       for (const record of records) this.#observe(record);
-      for (const name of this.#observed.keys())
-        if (!records.some((record) => record.name === name)) this.#observed.delete(name);
+      for (const name of this.#observationsByHost.keys())
+        if (!records.some((record) => record.name === name)) this.#observationsByHost.delete(name);
       this.#readAt = readAt;
     }
-    for (const observed of this.#observed.values()) void this.#probeIfSilent(observed);
+    for (const observed of this.#observationsByHost.values()) void this.#probeIfSilent(observed);
     if (!this.#closed) synced(self, this.others);
   }
 
   #observe(record: HostRecord): void {
     const now = performance.now();
-    const observed = this.#observed.get(record.name);
+    const observed = this.#observationsByHost.get(record.name);
     if (observed === undefined) {
       // A record that is seen for the first time may be stale. Assume that its host is up, until later reads show that
       // the record does not change.
-      const heardAt = isAbandonedRecord(record) ? never : now;
-      this.#observed.set(record.name, {
+      const heardAt = isAbandonedRecord(record) ? neverMs : now;
+      this.#observationsByHost.set(record.name, {
         record,
-        changedAt: never,
+        changedAt: neverMs,
         heardAt,
         clockOffsetMs: undefined,
         isAsked: false,

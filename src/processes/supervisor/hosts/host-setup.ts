@@ -6,7 +6,7 @@ import type { InterHostAddress } from "../children/layout.ts";
 import type { ClusterFile, HostIdentity } from "../data-directory/cluster-file.ts";
 import type { OpenedCluster } from "../data-directory/data-directory.ts";
 import { deriveInterHostKey } from "./host-group.ts";
-import { ownAddress } from "./own-address.ts";
+import { detectOwnAddress } from "./own-address.ts";
 import {
   allocateHostNumber,
   beginLog,
@@ -14,13 +14,13 @@ import {
   hasMarket,
   isBootstrapped,
   isRestored,
-  marketToJoin,
+  readMarketToJoin,
+  readSharedTokenHash,
   requireUnusedLog,
-  sharedToken,
   shareToken,
 } from "./shared-market.ts";
 
-interface Creator {
+interface MarketCreator {
   readonly name: string;
   /** Called once, when this host begins to wait for the creating host. */
   readonly onWait: () => void;
@@ -36,7 +36,7 @@ export interface HostFlags {
   /** Whether the host joins a market that other hosts run. */
   readonly joins: boolean;
   /** If the engine has no market to join, the host with this name creates it, and every other host waits. */
-  readonly creator?: Creator | undefined;
+  readonly creator?: MarketCreator | undefined;
   /** The host's name. The default is the machine's hostname. */
   readonly name: string | undefined;
   /** The address at which other hosts reach this one. The default is the local address of a connection to the engine. */
@@ -69,7 +69,7 @@ export class HostSetup {
    * Decides whether this host creates the market or joins it. Call it only if the data directory has no market yet. Its
    * only side effect is to add this host to the engine's list of hosts.
    */
-  async begin(): Promise<FirstStart> {
+  async prepareFirstStart(): Promise<FirstStart> {
     const { url, joins, secret } = this.#flags;
     const secretLocationHint =
       "It is in the file `secret` in the data directory of each host that runs the market.";
@@ -79,16 +79,21 @@ export class HostSetup {
       throw usageFailure("--join needs the market's secret in BAZAAR_SECRET.", secretLocationHint);
     if (!joins || secret === undefined || (await this.#shouldCreateMarket())) {
       await requireUnusedLog(url);
-      return { host: await this.#identity(), ...(secret !== undefined && { secret }) };
+      return { host: await this.#allocateIdentity(), ...(secret !== undefined && { secret }) };
     }
-    const shared = await marketToJoin(url, secret);
-    return { host: await this.#identity(), shared, secret, tokenHash: await sharedToken(url) };
+    const shared = await readMarketToJoin(url, secret);
+    return {
+      host: await this.#allocateIdentity(),
+      shared,
+      secret,
+      tokenHash: await readSharedTokenHash(url),
+    };
   }
 
-  async outside({ number }: HostIdentity, secret: string): Promise<InterHostAddress> {
+  async resolveInterHostAddress({ number }: HostIdentity, secret: string): Promise<InterHostAddress> {
     const { url, address } = this.#flags;
     return {
-      address: address ?? (await ownAddress(url)),
+      address: address ?? (await detectOwnAddress(url)),
       key: deriveInterHostKey(secret),
       hostNumber: number,
     };
@@ -98,7 +103,7 @@ export class HostSetup {
     return beginLog(this.#flags.url, cluster);
   }
 
-  claim({ file, secret }: OpenedCluster): Promise<void> {
+  claimLog({ file, secret }: OpenedCluster): Promise<void> {
     return claimLog(this.#flags.url, file, secret);
   }
 
@@ -106,7 +111,7 @@ export class HostSetup {
   async shareToken(tokenHash: string | undefined): Promise<void> {
     const { url } = this.#flags;
     try {
-      if (tokenHash !== (await sharedToken(url))) await shareToken(url, tokenHash);
+      if (tokenHash !== (await readSharedTokenHash(url))) await shareToken(url, tokenHash);
     } catch (error) {
       // An engine that is out of space must not keep this host from starting. `status` shows the refused write, and the
       // next start tries again.
@@ -141,7 +146,7 @@ export class HostSetup {
     return this.#flags.name ?? (hostname().replace(/[^\w.-]/g, "-") || "host");
   }
 
-  async #identity(): Promise<HostIdentity> {
+  async #allocateIdentity(): Promise<HostIdentity> {
     return { name: this.#name, number: await allocateHostNumber(this.#flags.url, this.#name) };
   }
 }

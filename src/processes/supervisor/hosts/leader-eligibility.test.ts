@@ -4,13 +4,13 @@ import type { HostRecord } from "../data-directory/host-record.ts";
 import type { KnownHost } from "./host-registry.ts";
 import { LeaderEligibility } from "./leader-eligibility.ts";
 
-const record = (id: number, changes: Partial<HostRecord>): HostRecord => ({
+const hostRecord = (id: number, changes: Partial<HostRecord>): HostRecord => ({
   ...{ name: `host-${id}`, address: "127.0.0.1", controlPort: 1, beat: 0, highestPosition: 100 },
   ...{ orders: [{ id, name: `order-${id}`, port: 1 }], reaches: [1, 11], candidates: [id], ...changes },
 });
 
-const other = (changes: Partial<HostRecord> = {}, isCurrent = true): KnownHost => {
-  return { record: record(11, changes), isUp: true, isCurrent, isAbandoned: false, clockOffsetMs: 0 };
+const otherHost = (changes: Partial<HostRecord> = {}, isCurrent = true): KnownHost => {
+  return { record: hostRecord(11, changes), isUp: true, isCurrent, isAbandoned: false, clockOffsetMs: 0 };
 };
 
 const draining = { isDraining: true, candidates: [] };
@@ -19,14 +19,14 @@ const draining = { isDraining: true, candidates: [] };
  * Returns the fitness of a draining host's replica after each of several syncs. Each argument is the other host's state
  * in one sync.
  */
-function verdicts(...others: readonly KnownHost[]): readonly unknown[] {
+function fitnessPerSync(...others: readonly KnownHost[]): readonly unknown[] {
   const advice = new LeaderEligibility();
-  advice.evaluate(record(1, {}), [other()]);
-  return others.map((host) => advice.evaluate(record(1, draining), [host]).get(1));
+  advice.evaluate(hostRecord(1, {}), [otherHost()]);
+  return others.map((host) => advice.evaluate(hostRecord(1, draining), [host]).get(1));
 }
 
 test("a draining host's replica stays fit for one sync, then gives up leadership, and afterwards leads only as a last resort", () => {
-  assert.deepEqual(verdicts(other(), other(), other(), other()), [
+  assert.deepEqual(fitnessPerSync(otherHost(), otherHost(), otherHost(), otherHost()), [
     "fit",
     "unfit",
     "last-resort",
@@ -35,8 +35,12 @@ test("a draining host's replica stays fit for one sync, then gives up leadership
 });
 
 test("a draining host's replica remains fit to lead if no other host can take over", () => {
-  for (const host of [other(draining), other({}, false), other({ reaches: [1] })])
-    assert.deepEqual(verdicts(host, host, host), ["fit", "fit", "fit"]);
-  assert.deepEqual(verdicts(other(), other(draining)), ["fit", "fit"], "both began together");
-  assert.equal(verdicts(other(), other(), other(), other({}, false)).at(-1), "fit", "the successor was lost");
+  for (const host of [otherHost(draining), otherHost({}, false), otherHost({ reaches: [1] })])
+    assert.deepEqual(fitnessPerSync(host, host, host), ["fit", "fit", "fit"]);
+  assert.deepEqual(fitnessPerSync(otherHost(), otherHost(draining)), ["fit", "fit"], "both began together");
+  assert.equal(
+    fitnessPerSync(otherHost(), otherHost(), otherHost(), otherHost({}, false)).at(-1),
+    "fit",
+    "the successor was lost",
+  );
 });

@@ -2,7 +2,7 @@
  * Decides after each sync with the other hosts whether this host's replicas are fit to lead. fitness.ts has the
  * criteria.
  */
-import type { Fitness } from "../../../protocol/process.ts";
+import type { LeaderFitness } from "../../../protocol/process.ts";
 import { newHostPosition } from "../data-directory/highest-position.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
 import { hasBetterConnectedCandidate, hasSuccessor, isClockOutlier } from "./fitness.ts";
@@ -24,7 +24,7 @@ const poorlyConnectedRoundsMin = 3;
  */
 const handOverRound = 2;
 
-const obstacles = {
+const leadershipObstacles = {
   wrongClock:
     "this host's clock differs from those of most hosts: its replicas do not lead until the clock is corrected",
   // Trust the other host's report. This host may have appended to the truncated log while that host was away, so its
@@ -69,7 +69,7 @@ export class LeaderEligibility {
    * Rates how fit each of this host's replicas is to lead, and returns the ratings by replica id. Call it after each
    * sync.
    */
-  evaluate(self: Omit<HostRecord, "beat">, others: readonly KnownHost[]): ReadonlyMap<number, Fitness> {
+  evaluate(self: Omit<HostRecord, "beat">, others: readonly KnownHost[]): ReadonlyMap<number, LeaderFitness> {
     const current = others.filter(({ isCurrent }) => isCurrent);
     // After starting, a host first waits for the other hosts' records: they may show that its clock is wrong, or that
     // the log is missing entries.
@@ -82,9 +82,10 @@ export class LeaderEligibility {
       self.highestPosition === newHostPosition &&
       !this.#hasMetEstablishedHost &&
       others.some(isEstablishedHost);
-    if (this.#hasWrongClock) this.#obstacle = obstacles.wrongClock;
-    else if (current.some(({ record }) => record.isLogLost === true)) this.#obstacle = obstacles.lostLog;
-    else this.#obstacle = isUnchecked && this.#hasFinishedDiscovery ? obstacles.newHost : undefined;
+    if (this.#hasWrongClock) this.#obstacle = leadershipObstacles.wrongClock;
+    else if (current.some(({ record }) => record.isLogLost === true))
+      this.#obstacle = leadershipObstacles.lostLog;
+    else this.#obstacle = isUnchecked && this.#hasFinishedDiscovery ? leadershipObstacles.newHost : undefined;
     this.#hasSuccessor = hasSuccessor(
       self.orders.map(({ id }) => id),
       hosts,

@@ -19,15 +19,15 @@ import type { KnownHost } from "./host-registry.ts";
 const responseTimeoutMs = 1_000;
 
 export class OtherHosts {
-  readonly #key: string;
+  readonly #encryptionKey: string;
   readonly #publish: (event: TimelineEvent) => void;
-  readonly #watched = new Map<string, () => void>();
+  readonly #stopWatchingByHost = new Map<string, () => void>();
   #hosts: readonly KnownHost[] = [];
-  #level: WatchLevel = "off";
+  #watchLevel: WatchLevel = "off";
 
   /** `key` encrypts the connections between hosts. `publish` receives the other hosts' events while a watcher is connected. */
   constructor(key: string, publish: (event: TimelineEvent) => void) {
-    this.#key = key;
+    this.#encryptionKey = key;
     this.#publish = publish;
   }
 
@@ -37,11 +37,11 @@ export class OtherHosts {
   }
 
   setWatching(level: WatchLevel): void {
-    if (level === this.#level) return;
-    this.#level = level;
+    if (level === this.#watchLevel) return;
+    this.#watchLevel = level;
     // Reconnect, because the watch level of an open connection cannot be changed.
-    for (const stop of this.#watched.values()) stop();
-    this.#watched.clear();
+    for (const stop of this.#stopWatchingByHost.values()) stop();
+    this.#stopWatchingByHost.clear();
     this.#followEvents();
   }
 
@@ -88,12 +88,12 @@ export class OtherHosts {
 
   close(): void {
     this.#hosts = [];
-    this.#level = "off";
+    this.#watchLevel = "off";
     this.#followEvents();
   }
 
   #connect({ address: host, controlPort: port }: HostRecord): Socket {
-    return connectTo({ host, port, key: this.#key }, () => {});
+    return connectTo({ host, port, key: this.#encryptionKey }, () => {});
   }
 
   #ask(
@@ -109,26 +109,26 @@ export class OtherHosts {
   /** Keeps an event stream open to every host that is up, as long as a client on this host is watching events. */
   #followEvents(): void {
     const hostsToWatch = new Map(
-      this.#level !== "off"
+      this.#watchLevel !== "off"
         ? this.#hosts.flatMap(({ record, isUp }) => (isUp ? [[record.name, record]] : []))
         : [],
     );
-    for (const [name, stop] of this.#watched) {
+    for (const [name, stop] of this.#stopWatchingByHost) {
       if (hostsToWatch.has(name)) continue;
-      this.#watched.delete(name);
+      this.#stopWatchingByHost.delete(name);
       stop();
     }
     for (const [name, record] of hostsToWatch) {
-      if (this.#watched.has(name)) continue;
+      if (this.#stopWatchingByHost.has(name)) continue;
       const socket = this.#connect(record);
       const stop = (): unknown => socket.destroy();
-      this.#watched.set(name, stop);
+      this.#stopWatchingByHost.set(name, stop);
       const receive = (reply: ControlReply) => reply.kind === "event" && this.#publish(reply.event);
       const ended = (): void => {
-        if (this.#watched.get(name) === stop) this.#watched.delete(name);
+        if (this.#stopWatchingByHost.get(name) === stop) this.#stopWatchingByHost.delete(name);
       };
       // If the watch ends early, the next update of the host list restarts it.
-      watchSupervisor(socket, receive, { level: this.#level }).then(ended, ended);
+      watchSupervisor(socket, receive, { level: this.#watchLevel }).then(ended, ended);
     }
   }
 }

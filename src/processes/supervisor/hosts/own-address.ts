@@ -6,7 +6,7 @@ import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { type EngineAddress, parseEngineUrl } from "../../../replication/external/port/engine-url.ts";
 
 const connectTimeoutMs = 1_000;
-const attempts = 10;
+const connectAttemptsMax = 10;
 
 /**
  * Connects to the given machine, and returns the connection's local IP address. Returns `undefined` if the machine is
@@ -33,11 +33,11 @@ async function localAddressTowards({
  * local address. It returns a loopback address only if all reachable engine nodes are on loopback. If no node can be
  * reached, it throws `CommandFailure` instead of guessing, because other hosts could not connect to a wrong address.
  */
-export async function ownAddress(url: string): Promise<string> {
+export async function detectOwnAddress(url: string): Promise<string> {
   const parsed = parseEngineUrl(url);
   const endpoints = typeof parsed === "string" ? [] : parsed.endpoints;
   const isLoopback = (address: string): boolean => address === "::1" || address.startsWith("127.");
-  for (let left = attempts; left > 0; left--) {
+  for (let left = connectAttemptsMax; left > 0; left--) {
     const found = (await Promise.all(endpoints.map(localAddressTowards))).filter(
       (address) => address !== undefined,
     );

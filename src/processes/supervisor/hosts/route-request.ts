@@ -21,7 +21,7 @@ import type { OtherHosts } from "./other-hosts.ts";
 type RoutedRequest = ControlRequest<Exclude<ControlKind, "watch">>;
 
 /** Resolves a name to processes on any host. Returns an error message if there are none. */
-const rowsNamed = ({ processes, leader }: ClusterStatus, name: string) =>
+const selectStatusRows = ({ processes, leader }: ClusterStatus, name: string) =>
   processesNamed(name, processes, leader);
 
 export async function routeRequest(
@@ -39,7 +39,7 @@ export async function routeRequest(
     case "metrics":
       return { kind: "metrics", processes: await supervisor.metricsOfAllHosts() };
     case "digests": {
-      const digests = await Promise.all([supervisor.digests(), others.digests()]);
+      const digests = await Promise.all([supervisor.collectDigests(), others.digests()]);
       return { kind: "digests", digests: digests.flat() };
     }
     case "kill":
@@ -48,7 +48,7 @@ export async function routeRequest(
     case "resume":
     case "repair":
     case "member-remove": {
-      const rows = rowsNamed(await supervisor.statusOfAllHosts(), request.name);
+      const rows = selectStatusRows(await supervisor.statusOfAllHosts(), request.name);
       // If the name matches no process, or only local ones, use the local handler. It also waits for a leader, and
       // explains an invalid name.
       if (typeof rows === "string" || rows.every(({ host }) => host === undefined))
@@ -67,14 +67,14 @@ export async function routeRequest(
     }
     case "cut": {
       const cluster = await supervisor.statusOfAllHosts();
-      const [a, b] = [rowsNamed(cluster, request.a), rowsNamed(cluster, request.b)];
+      const [a, b] = [selectStatusRows(cluster, request.a), selectStatusRows(cluster, request.b)];
       if (typeof a === "string") return refused(a);
       if (typeof b === "string") return refused(b);
       return await cutLinks(supervisor, a, b, request.oneWay, applyLinks);
     }
     case "slow": {
       const { delayMs, loss } = request;
-      const rows = rowsNamed(await supervisor.statusOfAllHosts(), request.name);
+      const rows = selectStatusRows(await supervisor.statusOfAllHosts(), request.name);
       if (typeof rows === "string") return refused(rows);
       await applyLinks(
         rows.reduce((rules, { name }) => withSlow(rules, { name, delayMs, loss }), supervisor.links),

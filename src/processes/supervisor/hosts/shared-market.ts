@@ -14,9 +14,9 @@ import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-fi
 import { newHostPosition } from "../data-directory/highest-position.ts";
 import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-record.ts";
 
-const marketKey = "market";
-const tokenKey = "token-hash";
-const numbersPrefix = "numbers/";
+const marketRecordKey = "market";
+const tokenHashRecordKey = "token-hash";
+const hostNumberKeyPrefix = "numbers/";
 /** How long to wait to see whether a host is running. A running host updates its record within this time. */
 const heartbeatWaitMs = 2_500;
 const hostsMax = 99;
@@ -31,10 +31,10 @@ interface MarketRecord {
   readonly secretHash: string;
 }
 
-const hashOf = (secret: string): string => createHash("sha256").update(`bazaar ${secret}`).digest("hex");
+const hashSecret = (secret: string): string => createHash("sha256").update(`bazaar ${secret}`).digest("hex");
 
 /** How often an engine operation is tried. Each attempt asks a different engine node, because some may be down. */
-const attempts = 6;
+const engineAttemptsMax = 6;
 const retryMs = 250;
 
 /** Runs `act` with a connection to the engine, and retries on failure. Engine errors become `CommandFailure`. */
@@ -42,7 +42,7 @@ export async function withEngine<T>(url: string, act: (engine: Engine) => Promis
   let engine: Engine | undefined;
   try {
     engine = openEngine(url);
-    for (let left = attempts; ; left--) {
+    for (let left = engineAttemptsMax; ; left--) {
       try {
         return await act(engine);
       } catch (error) {
@@ -64,7 +64,7 @@ export async function withEngine<T>(url: string, act: (engine: Engine) => Promis
 async function readMarketRecord(
   engine: Engine,
 ): Promise<{ readonly file: ClusterFile; readonly secretHash: string } | undefined> {
-  const text = (await engine.records(marketKey)).get(marketKey);
+  const text = (await engine.records(marketRecordKey)).get(marketRecordKey);
   if (text === undefined) return undefined;
   const { file, secretHash } = JSON.parse(text) as MarketRecord;
   const parsed = parseClusterFile(file);
@@ -134,12 +134,16 @@ export async function beginLog(url: string, cluster: string): Promise<void> {
 /** Stores the hash of the market's token for hosts that join later; `undefined` removes it. */
 export function shareToken(url: string, tokenHash: string | undefined): Promise<void> {
   return withEngine(url, (engine) =>
-    tokenHash === undefined ? engine.removeRecord(tokenKey) : engine.putRecord(tokenKey, tokenHash),
+    tokenHash === undefined
+      ? engine.removeRecord(tokenHashRecordKey)
+      : engine.putRecord(tokenHashRecordKey, tokenHash),
   );
 }
 
-export function sharedToken(url: string): Promise<string | undefined> {
-  return withEngine(url, async (engine) => (await engine.records(tokenKey)).get(tokenKey));
+export function readSharedTokenHash(url: string): Promise<string | undefined> {
+  return withEngine(url, async (engine) =>
+    (await engine.records(tokenHashRecordKey)).get(tokenHashRecordKey),
+  );
 }
 
 /**
@@ -152,9 +156,10 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
     const log = await engine.read();
     if (log === undefined) return;
     const { replicas: _, nextReplica: __, host: ___, ...common } = file;
-    const record: MarketRecord = { file: JSON.stringify(common), secretHash: hashOf(secret) };
+    const record: MarketRecord = { file: JSON.stringify(common), secretHash: hashSecret(secret) };
     // Add the market's record if it is missing, as it is at the first start after a restore.
-    if (!isOtherMarketsLog(log, file.cluster)) await engine.addRecord(marketKey, JSON.stringify(record));
+    if (!isOtherMarketsLog(log, file.cluster))
+      await engine.addRecord(marketRecordKey, JSON.stringify(record));
     const found = await readMarketRecord(engine);
     if (found?.file.cluster === file.cluster) return;
     throw usageFailure(
@@ -168,7 +173,7 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
  * Reads the cluster file of the market that a new host is joining. Throws `CommandFailure` if the engine has no market,
  * or if `secret` is wrong.
  */
-export function marketToJoin(url: string, secret: string): Promise<ClusterFile> {
+export function readMarketToJoin(url: string, secret: string): Promise<ClusterFile> {
   return withEngine(url, async (engine) => {
     const found = await readMarketRecord(engine);
     if (found === undefined)
@@ -177,7 +182,7 @@ export function marketToJoin(url: string, secret: string): Promise<ClusterFile> 
         "Create it on the first host with `bazaar up --log URL`, then join it on the others.",
         restoreAdvice,
       );
-    if (found.secretHash !== hashOf(secret))
+    if (found.secretHash !== hashSecret(secret))
       throw usageFailure(
         `BAZAAR_SECRET is not the secret of the market "${found.file.market.name}".`,
         "It is in the file `secret` of the data directory on each host that runs the market.",
@@ -207,7 +212,7 @@ export function allocateHostNumber(url: string, name: string): Promise<number> {
         );
     }
     for (let number = 1; number <= hostsMax; number++) {
-      const key = `${numbersPrefix}${number}`;
+      const key = `${hostNumberKeyPrefix}${number}`;
       if (await engine.addRecord(key, name)) return number;
       if ((await engine.records(key)).get(key) === name) return number;
     }

@@ -1,7 +1,7 @@
 /** Carries out the requests that arrive on the control socket. A request that cannot be carried out gets the reply `refused`. */
 import type { NamedProcess } from "../../../lib/command-line/process-groups.ts";
 import { type LinkRules, noLinkRules } from "../../../lib/net/link-faults.ts";
-import { areLinked, rulesFor, withCut, withSlow } from "../children/link-rules.ts";
+import { areLinked, linkRulesForProcess, withCut, withSlow } from "../children/link-rules.ts";
 import { selectProcesses } from "../children/process-selection.ts";
 import type { SupervisedProcess } from "../children/supervised-process.ts";
 import type { Supervisor } from "../children/supervisor.ts";
@@ -76,7 +76,7 @@ function forSingleProcess<Kind extends "repair" | "member-remove">(
 
 const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   status: async ({ supervisor }) => ({ kind: "status", cluster: await supervisor.status() }),
-  digests: async ({ supervisor }) => ({ kind: "digests", digests: await supervisor.digests() }),
+  digests: async ({ supervisor }) => ({ kind: "digests", digests: await supervisor.collectDigests() }),
   kill: forEachProcess((process, { stayDown }) => {
     const { name } = process;
     if (process.pid === undefined && !stayDown) return refused(`${name} is not running.`);
@@ -116,7 +116,7 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   },
   heal: async ({ supervisor }) => {
     const affected = supervisor.processes.filter(
-      ({ plan }) => rulesFor(supervisor.links, plan.name) !== noLinkRules,
+      ({ plan }) => linkRulesForProcess(supervisor.links, plan.name) !== noLinkRules,
     );
     if (affected.length === 0) return done("no link was cut or slowed");
     for (const process of affected) process.emit({ kind: "links-healed" });
@@ -147,7 +147,7 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
 };
 
 /** Requests that a standalone market refuses, because they stop, start or disconnect individual processes. */
-const needsProcesses: ReadonlySet<HandledKind> = new Set([
+const kindsNeedingSeparateProcesses: ReadonlySet<HandledKind> = new Set([
   "kill",
   "start",
   "pause",
@@ -166,7 +166,7 @@ export function handleControlRequest<Kind extends HandledKind>(
   market: ControlledMarket,
   request: ControlRequest<Kind>,
 ): Promise<ControlReply> {
-  if (market.supervisor.isStandalone && needsProcesses.has(request.verb))
+  if (market.supervisor.isStandalone && kindsNeedingSeparateProcesses.has(request.verb))
     return Promise.resolve(refused(standaloneRefusalMessage));
   const handle = handlers[request.verb] as Handler<Kind>;
   return handle(market, request);

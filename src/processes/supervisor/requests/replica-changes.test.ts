@@ -14,7 +14,7 @@ import {
 import { ReplicaChanges, type ReplicaChangesHost, removeUnfinishedReplicas } from "./replica-changes.ts";
 
 const market = { name: "fruit", resource: "products", currency: "USD", sides: ["buy"], items: [] } as const;
-const created: ClusterFile = {
+const initialClusterFile: ClusterFile = {
   format: dataFormat,
   cluster: "0123456789abcdef0123456789abcdef",
   engine: "embedded",
@@ -26,13 +26,13 @@ const created: ClusterFile = {
 /**
  * Builds a fake `ReplicaChangesHost` for the replicas in `file`. Any call that the test does not expect fails the test.
  */
-function hostOf(file: ClusterFile, given: Partial<ReplicaChangesHost> = {}): ReplicaChangesHost {
+function createFakeHost(file: ClusterFile, given: Partial<ReplicaChangesHost> = {}): ReplicaChangesHost {
   const unasked = (): never => assert.fail("nothing is made");
   const supervisor = {
     add: unasked,
     process: () => undefined,
     remove: async () => undefined,
-    replicasChanged: () => undefined,
+    updateLocalReplicas: () => undefined,
     status: async () => assert.fail("nobody is asked"),
     emit: () => assert.fail("nothing is told"),
   };
@@ -51,10 +51,10 @@ function hostOf(file: ClusterFile, given: Partial<ReplicaChangesHost> = {}): Rep
 
 test("a cluster.json without a replica list has the initial replicas 1 to 3, and the next replica id is 4", () => {
   assert.deepEqual(
-    replicasOf(created).map(({ id }) => id),
+    replicasOf(initialClusterFile).map(({ id }) => id),
     [1, 2, 3],
   );
-  assert.equal(nextReplicaOf(created), 4);
+  assert.equal(nextReplicaOf(initialClusterFile), 4);
 });
 
 test("at startup, a replica whose creation was interrupted is deleted, and its id is not reused", (t) => {
@@ -63,11 +63,11 @@ test("at startup, a replica whose creation was interrupted is deleted, and its i
   mkdirSync(join(directory, "order-4"));
   mkdirSync(join(directory, "order-5"));
   const replicas = [
-    ...replicasOf(created),
+    ...replicasOf(initialClusterFile),
     { id: 4, standing: "joining" },
     { id: 5, standing: "forming" },
   ] as const;
-  const kept = removeUnfinishedReplicas(directory, { ...created, replicas, nextReplica: 6 });
+  const kept = removeUnfinishedReplicas(directory, { ...initialClusterFile, replicas, nextReplica: 6 });
   assert.deepEqual(replicasOf(kept), replicas.slice(0, 4));
   assert.equal(nextReplicaOf(kept), 6);
   assert.deepEqual(
@@ -80,7 +80,7 @@ test("at startup, a replica whose creation was interrupted is deleted, and its i
 
 test("adding a replica is refused if there are already seven", async () => {
   const replicas = [1, 2, 3, 5, 6, 8, 9].map((id) => ({ id, standing: "member" }) as const);
-  const changes = new ReplicaChanges(hostOf({ ...created, replicas, nextReplica: 10 }));
+  const changes = new ReplicaChanges(createFakeHost({ ...initialClusterFile, replicas, nextReplica: 10 }));
   const reply = await changes.add();
   assert.ok(reply.kind === "refused");
   assert.match(reply.message, /There are 7 order replicas, and a group has at most 7/);
@@ -91,11 +91,11 @@ test("an interrupted removal of a replica is retried with a warning until cluste
   const directory = mkdtempSync(join(tmpdir(), "bazaar-leaving-"));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
   const file: ClusterFile = {
-    ...created,
-    replicas: [...replicasOf(created), { id: 4, standing: "leaving" }],
+    ...initialClusterFile,
+    replicas: [...replicasOf(initialClusterFile), { id: 4, standing: "leaving" }],
     nextReplica: 5,
   };
-  const members = replicasOf(created).map(({ id }) => ({ id, role: "voter" as const }));
+  const members = replicasOf(initialClusterFile).map(({ id }) => ({ id, role: "voter" as const }));
   const place = { pid: 1, address: "127.0.0.1", port: 1, up: true, life: "ready", restarts: 0 } as const;
   const leader = {
     ...place,
@@ -107,7 +107,7 @@ test("an interrupted removal of a replica is retried with a warning until cluste
   } as const;
   const told = Promise.withResolvers<readonly [string, string]>();
   const removed = Promise.withResolvers<readonly string[]>();
-  const host = hostOf(file, { directory });
+  const host = createFakeHost(file, { directory });
   const changes = new ReplicaChanges({
     ...host,
     supervisor: {
@@ -118,7 +118,7 @@ test("an interrupted removal of a replica is retried with a warning until cluste
       },
       emit: (process, event) =>
         told.resolve([process, event.kind === "warning" ? event.message : event.kind]),
-      replicasChanged: (orders) => removed.resolve(orders.map(({ name }) => name)),
+      updateLocalReplicas: (orders) => removed.resolve(orders.map(({ name }) => name)),
     },
   });
   rmSync(directory, { recursive: true });
@@ -132,5 +132,5 @@ test("an interrupted removal of a replica is retried with a warning until cluste
   t.mock.timers.tick(60_000);
   assert.deepEqual(await removed.promise, ["order-1", "order-2", "order-3"]);
   const read = parseClusterFile(readFileSync(join(directory, "cluster.json"), "utf8"));
-  assert.deepEqual(read.kind === "valid" && replicasOf(read.file), replicasOf(created));
+  assert.deepEqual(read.kind === "valid" && replicasOf(read.file), replicasOf(initialClusterFile));
 });

@@ -21,7 +21,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../../lib/assert.ts";
-import { systemCode } from "../../../lib/failure.ts";
+import { systemErrorCode } from "../../../lib/failure.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
 import { within } from "../../../lib/waiting.ts";
 import type { ClusterStatus, MemberChange, NewReplica, ProcessConfig } from "../../../protocol/process.ts";
@@ -35,7 +35,7 @@ import {
   replicasOf,
 } from "../data-directory/cluster-file.ts";
 import { orderName, rewriteCluster } from "../data-directory/data-directory.ts";
-import { firstIdOf } from "../data-directory/host-record.ts";
+import { firstProcessIdOfHost } from "../data-directory/host-record.ts";
 
 const pollMs = 100;
 const retryRecordMs = 5_000;
@@ -49,7 +49,10 @@ const noMajorityTimeoutMs = 2_000;
 
 export interface ReplicaChangesHost {
   readonly directory: string;
-  readonly supervisor: Pick<Supervisor, "add" | "emit" | "process" | "remove" | "replicasChanged" | "status">;
+  readonly supervisor: Pick<
+    Supervisor,
+    "add" | "emit" | "process" | "remove" | "updateLocalReplicas" | "status"
+  >;
   readonly file: ClusterFile;
   readonly orders: readonly ServiceAddress[];
   /** Whether the replicas use the embedded Raft log. Only then must a majority of them agree to a membership change. */
@@ -68,7 +71,7 @@ export interface ReplicaChangesHost {
   }>;
 }
 
-type Row = ClusterStatus["processes"][number];
+type ProcessStatusRow = ClusterStatus["processes"][number];
 
 /**
  * Deletes replicas whose creation was interrupted, which is safe because their processes never ran. Returns the new
@@ -87,14 +90,14 @@ export function removeUnfinishedReplicas(directory: string, file: ClusterFile): 
 export class ReplicaChanges {
   readonly #host: ReplicaChangesHost;
   #file: ClusterFile;
-  #orders: readonly ServiceAddress[];
+  #replicaAddresses: readonly ServiceAddress[];
   #busy = false;
   #closed = false;
 
   constructor(host: ReplicaChangesHost) {
     this.#host = host;
     this.#file = host.file;
-    this.#orders = host.orders;
+    this.#replicaAddresses = host.orders;
   }
 
   /**
@@ -106,7 +109,7 @@ export class ReplicaChanges {
     if (pending.length === 0) return;
     void this.#exclusively(async () => {
       for (const record of pending)
-        while (!(await this.#continue(record))) await sleep(retryRecordMs, undefined, { ref: false });
+        while (!(await this.#continueChange(record))) await sleep(retryRecordMs, undefined, { ref: false });
     });
   }
 
@@ -114,14 +117,14 @@ export class ReplicaChanges {
    * Continues one interrupted membership change. Returns true if it is complete or the market is stopping, and false if
    * it must be retried.
    */
-  async #continue({ id, standing }: ReplicaRecord): Promise<boolean> {
+  async #continueChange({ id, standing }: ReplicaRecord): Promise<boolean> {
     if (this.#closed) return true;
     try {
       if (standing === "joining") await this.#join(id);
       else await this.#leave(id);
       return true;
     } catch (error) {
-      if (systemCode(error) === undefined) throw error;
+      if (systemErrorCode(error) === undefined) throw error;
       const change = standing === "joining" ? "addition" : "removal";
       const message = `its ${change} cannot be recorded and is retried: ${(error as Error).message}`;
       this.#host.supervisor.emit(orderName(id), { kind: "warning", message });
@@ -141,7 +144,7 @@ export class ReplicaChanges {
       return refused(`${most}, because every replica slows orders down. To replace one, remove it first.`);
     }
     const { host } = this.#file;
-    if (host !== undefined && nextReplicaOf(this.#file) >= firstIdOf(host.number + 1))
+    if (host !== undefined && nextReplicaOf(this.#file) >= firstProcessIdOfHost(host.number + 1))
       return refused("This host has used all of its replica numbers. Use another host.");
     return await this.#runWithReplyTimeout(async () => {
       const id = await this.#createReplica();
@@ -193,9 +196,9 @@ export class ReplicaChanges {
   async #createReplica(): Promise<number> {
     const { directory, supervisor, format, layOut } = this.#host;
     const id = nextReplicaOf(this.#file);
-    const { address, plan, config } = await layOut(id, this.#orders);
+    const { address, plan, config } = await layOut(id, this.#replicaAddresses);
     const replicas: readonly ReplicaRecord[] = [...replicasOf(this.#file), { id, standing: "forming" }];
-    this.#rewrite({ ...this.#file, replicas, nextReplica: id + 1 });
+    this.#rewriteClusterFile({ ...this.#file, replicas, nextReplica: id + 1 });
     try {
       await format(join(directory, address.name), { cluster: this.#file.cluster, replica: id });
     } catch (error) {
@@ -203,17 +206,17 @@ export class ReplicaChanges {
       throw error;
     }
     this.#recordStanding(id, "joining");
-    this.#orders = [...this.#orders, address];
+    this.#replicaAddresses = [...this.#replicaAddresses, address];
     // Send the new replica's address to the other processes before starting it, so that they know it when its first
     // message arrives.
-    supervisor.replicasChanged(this.#orders);
+    supervisor.updateLocalReplicas(this.#replicaAddresses);
     supervisor.add(plan, config);
     return id;
   }
 
   async #join(id: number): Promise<void> {
     const replica = present(
-      this.#orders.find((order) => order.id === id),
+      this.#replicaAddresses.find((order) => order.id === id),
       "the address of a replica",
     );
     await this.#requestUntilCommitted({ kind: "add", replica }, ({ members = [] }) => {
@@ -235,13 +238,13 @@ export class ReplicaChanges {
     }
     const { supervisor } = this.#host;
     await supervisor.remove(orderName(id));
-    this.#rewrite({
+    this.#rewriteClusterFile({
       ...this.#file,
       replicas: replicasOf(this.#file).filter((record) => record.id !== id),
       nextReplica: nextReplicaOf(this.#file),
     });
-    this.#orders = this.#orders.filter((order) => order.id !== id);
-    supervisor.replicasChanged(this.#orders);
+    this.#replicaAddresses = this.#replicaAddresses.filter((order) => order.id !== id);
+    supervisor.updateLocalReplicas(this.#replicaAddresses);
     return undefined;
   }
 
@@ -251,7 +254,7 @@ export class ReplicaChanges {
    */
   async #requestUntilCommitted(
     change: MemberChange,
-    nextStep: (leader: Row) => "done" | "wait" | "ask",
+    nextStep: (leader: ProcessStatusRow) => "done" | "wait" | "ask",
   ): Promise<string | undefined> {
     const { supervisor, usesEmbeddedLog } = this.#host;
     if (!usesEmbeddedLog) return undefined;
@@ -277,7 +280,7 @@ export class ReplicaChanges {
     return undefined;
   }
 
-  #noMajorityMessage({ members = [] }: Row, change: MemberChange): string {
+  #noMajorityMessage({ members = [] }: ProcessStatusRow, change: MemberChange): string {
     const left = members.filter(
       ({ id, role }) => role === "voter" && (change.kind === "add" || id !== change.id),
     );
@@ -287,10 +290,10 @@ export class ReplicaChanges {
 
   #recordStanding(id: number, standing: ReplicaRecord["standing"]): void {
     const replicas = replicasOf(this.#file).map((record) => (record.id === id ? { id, standing } : record));
-    this.#rewrite({ ...this.#file, replicas, nextReplica: nextReplicaOf(this.#file) });
+    this.#rewriteClusterFile({ ...this.#file, replicas, nextReplica: nextReplicaOf(this.#file) });
   }
 
-  #rewrite(file: ClusterFile): void {
+  #rewriteClusterFile(file: ClusterFile): void {
     rewriteCluster(this.#host.directory, file);
     this.#file = file;
   }

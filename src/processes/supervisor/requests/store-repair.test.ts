@@ -6,7 +6,7 @@ import { repairRefusal } from "./store-repair.ts";
 
 type Row = ClusterStatus["processes"][number];
 
-function row(name: string, given: Partial<Row> = {}): Row {
+function statusRow(name: string, given: Partial<Row> = {}): Row {
   const role = name.startsWith("order-") ? "order" : "frontend";
   const place = { pid: 1, address: "127.0.0.1", port: 1, restarts: 0 };
   return { name, role, id: 1, ...place, up: true, life: "ready", state: "follower", ...given };
@@ -17,33 +17,39 @@ function cluster(...processes: Row[]): ClusterStatus {
   return { ...market, leader: "order-3", term: 1, processes };
 }
 
-const others = [row("order-2"), row("order-3", { state: "leader" })];
+const healthyOtherReplicas = [statusRow("order-2"), statusRow("order-3", { state: "leader" })];
 
 test("a running or failed replica's database can be repaired if all other replicas are up", () => {
-  for (const own of [row("order-1"), row("order-1", { up: false, life: "failed" })]) {
-    assert.equal(repairRefusal(cluster(own, ...others, row("frontend-1")), "order-1"), undefined);
+  for (const own of [statusRow("order-1"), statusRow("order-1", { up: false, life: "failed" })]) {
+    assert.equal(
+      repairRefusal(cluster(own, ...healthyOtherReplicas, statusRow("frontend-1")), "order-1"),
+      undefined,
+    );
   }
 });
 
 test("a repair is refused while another replica is down, paused, recovering or silent, and the message names that replica", () => {
-  const { state: _, ...silent } = row("order-2");
+  const { state: _, ...silent } = statusRow("order-2");
   const cases: readonly [Row, RegExp][] = [
-    [row("order-2", { up: false, life: "down" }), /order-2 is down/],
-    [row("order-2", { up: false, life: "paused" }), /order-2 is paused/],
-    [row("order-2", { state: "recovering" }), /order-2 is recovering/],
+    [statusRow("order-2", { up: false, life: "down" }), /order-2 is down/],
+    [statusRow("order-2", { up: false, life: "paused" }), /order-2 is paused/],
+    [statusRow("order-2", { state: "recovering" }), /order-2 is recovering/],
     [silent, /order-2 is silent/],
   ];
   for (const [broken, words] of cases) {
-    const refusal = repairRefusal(cluster(row("order-1"), broken, row("order-3")), "order-1");
+    const refusal = repairRefusal(cluster(statusRow("order-1"), broken, statusRow("order-3")), "order-1");
     assert.match(refusal ?? "", words);
   }
 });
 
 test("a repair is refused if the group would have no majority without the replica", () => {
-  assert.match(repairRefusal(cluster(row("order-1")), "order-1") ?? "", /a group of 1 has no majority/);
+  assert.match(repairRefusal(cluster(statusRow("order-1")), "order-1") ?? "", /a group of 1 has no majority/);
 });
 
 test("repairing a front-end is refused, because only order replicas have a database", () => {
-  const refusal = repairRefusal(cluster(row("order-1"), ...others, row("frontend-1")), "frontend-1");
+  const refusal = repairRefusal(
+    cluster(statusRow("order-1"), ...healthyOtherReplicas, statusRow("frontend-1")),
+    "frontend-1",
+  );
   assert.match(refusal ?? "", /frontend-1 is not an order replica.*order-1, order-2, order-3/);
 });

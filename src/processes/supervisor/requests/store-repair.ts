@@ -7,16 +7,16 @@ import type { ClusterStatus } from "../../../protocol/process.ts";
 import type { Supervisor } from "../children/supervisor.ts";
 import { type ControlReply, done, refused } from "../control/control.ts";
 
-type Row = ClusterStatus["processes"][number];
+type ProcessStatusRow = ClusterStatus["processes"][number];
 
 /** The minimum group size for a repair. In a smaller group, the remaining replicas would not form a majority. */
 export const repairReplicasMin = 3;
 
-function isHealthy({ up, state }: Row): boolean {
+function isHealthy({ up, state }: ProcessStatusRow): boolean {
   return up && state !== undefined && state !== "recovering";
 }
 
-function stateText({ name, life, up, state }: Row): string {
+function stateText({ name, life, up, state }: ProcessStatusRow): string {
   return `${name} is ${up ? (state ?? "silent") : life}`;
 }
 

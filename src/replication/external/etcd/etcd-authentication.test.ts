@@ -5,32 +5,32 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { firstRecord, open, until } from "../port/driver.test-support.ts";
+import { firstRecord, openTestEngine, until } from "../port/driver.test-support.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { type EtcdCluster, skipWithoutEtcd as skip, startEtcd } from "./etcd-cluster.test-support.ts";
 
-const root = { name: "root", password: "root-secret" };
-const shop = { name: "shop", password: "shop-secret" };
+const rootUser = { name: "root", password: "root-secret" };
+const shopUser = { name: "shop", password: "shop-secret" };
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
-async function asRoot(cluster: EtcdCluster, path: string, body: unknown): Promise<void> {
-  const client = new EtcdClient({ ...cluster.options, timeoutMs: 10_000, user: root });
+async function callAuthApiAsRoot(cluster: EtcdCluster, path: string, body: unknown): Promise<void> {
+  const client = new EtcdClient({ ...cluster.options, timeoutMs: 10_000, user: rootUser });
   await client.call(`/v3/auth/${path}`, body).finally(() => client.close());
 }
 
 /**
- * Turns on etcd's authentication, with the users `root` and `shop`. `shop` may read and write the etcd keys under the
+ * Turns on etcd's authentication, with the users `rootUser` and `shopUser`. `shopUser` may read and write the etcd keys under the
  * default prefix `bazaar/`.
  */
 async function enableAuthentication(cluster: EtcdCluster): Promise<void> {
-  for (const user of [root, shop]) {
-    await asRoot(cluster, "user/add", user);
-    await asRoot(cluster, "role/add", { name: user.name });
-    await asRoot(cluster, "user/grant", { user: user.name, role: user.name });
+  for (const user of [rootUser, shopUser]) {
+    await callAuthApiAsRoot(cluster, "user/add", user);
+    await callAuthApiAsRoot(cluster, "role/add", { name: user.name });
+    await callAuthApiAsRoot(cluster, "user/grant", { user: user.name, role: user.name });
   }
   const perm = { permType: "READWRITE", key: base64("bazaar/"), range_end: base64("bazaar0") };
-  await asRoot(cluster, "role/grant", { name: "shop", perm });
-  await asRoot(cluster, "enable", {});
+  await callAuthApiAsRoot(cluster, "role/grant", { name: "shop", perm });
+  await callAuthApiAsRoot(cluster, "enable", {});
 }
 
 function jwtFlags(t: TestContext): readonly string[] {
@@ -45,13 +45,13 @@ test("with JWT tokens, etcd requests keep succeeding while an operator enables a
   skip,
 }, async (t) => {
   const cluster = await startEtcd(t, 1, jwtFlags(t));
-  const engine = open(t, cluster.url("shop:shop-secret@"));
+  const engine = openTestEngine(t, cluster.url("shop:shop-secret@"));
   assert.equal(await engine.write(firstRecord, undefined), true, "before it is enabled");
   await enableAuthentication(cluster);
   assert.deepEqual(await engine.read(), firstRecord, "after it is enabled");
-  await asRoot(cluster, "user/add", { name: "other", password: "x" });
+  await callAuthApiAsRoot(cluster, "user/add", { name: "other", password: "x" });
   assert.equal(await engine.write({ ...firstRecord, sequence: 2 }, undefined), true, "after a user is added");
-  await asRoot(cluster, "disable", {});
+  await callAuthApiAsRoot(cluster, "disable", {});
   assert.equal((await engine.read())?.sequence, 2, "after it is disabled");
 });
 
@@ -71,7 +71,7 @@ test("the etcd driver works with a server that requires a password", { skip }, a
         [`${url}/another`]: /etcdserver: permission denied; .*grant-permission/,
       };
       for (const [address, expected] of Object.entries(refused)) {
-        const engine = open(t, address);
+        const engine = openTestEngine(t, address);
         const errors: unknown[] = [];
         engine.watch(assert.ifError, (error) => errors.push(error));
         await engine.read().catch((error) => errors.push(error));
@@ -84,7 +84,7 @@ test("the etcd driver works with a server that requires a password", { skip }, a
   );
 
   await t.test("a watch resumes after etcd restarts and forgets all tokens", async (t) => {
-    const [watching, writing] = [open(t, url), open(t, url)];
+    const [watching, writing] = [openTestEngine(t, url), openTestEngine(t, url)];
     const errors: unknown[] = [];
     let [written, seen] = [0, 0];
     watching.watch(
@@ -104,7 +104,7 @@ test("the etcd driver works with a server that requires a password", { skip }, a
     for (let i = 0; i <= 10; i++) await writing.putRecord("filler", "");
     await cluster.kill(member);
     cluster.startMember(member);
-    await cluster.ready(root);
+    await cluster.waitUntilReady(rootUser);
     await writeUntilSeen(written);
     assert.match(String(errors[0]), /etcd does not answer/);
   });
@@ -112,7 +112,7 @@ test("the etcd driver works with a server that requires a password", { skip }, a
   await t.test(
     "the driver logs in again when etcd was wiped and recreated, so that requests with the old token hang",
     async (t) => {
-      const [engine, writing] = [open(t, url, 500), open(t, url)];
+      const [engine, writing] = [openTestEngine(t, url, 500), openTestEngine(t, url)];
       for (let i = 0; i < 30; i++) await writing.putRecord("filler", "");
       const answers = (): Promise<boolean> =>
         engine.read().then(
@@ -122,7 +122,7 @@ test("the etcd driver works with a server that requires a password", { skip }, a
       await until(answers);
       await cluster.wipe(member);
       cluster.startMember(member);
-      await cluster.ready();
+      await cluster.waitUntilReady();
       await enableAuthentication(cluster);
       await until(answers);
     },

@@ -9,14 +9,14 @@ import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { logIndex } from "../../../lib/units.ts";
 import { encodeChunk } from "../port/chunk-codec.ts";
-import { firstChunk, open, until } from "../port/driver.test-support.ts";
+import { firstChunk, openTestEngine, until } from "../port/driver.test-support.ts";
 
 type Reply = readonly [status: number, body: object | string];
 
-const done: Reply = [200, { header: { revision: "7" }, token: "t" }];
+const successReply: Reply = [200, { header: { revision: "7" }, token: "t" }];
 
 /** Starts a fake gateway. Returns its host and port, and the paths that were requested so far. */
-async function standIn(t: TestContext, reply: (path: string, request: string) => Reply) {
+async function startFakeGateway(t: TestContext, reply: (path: string, request: string) => Reply) {
   const paths: string[] = [];
   const server = createServer((request, response) => {
     const { url = "" } = request;
@@ -36,7 +36,7 @@ async function standIn(t: TestContext, reply: (path: string, request: string) =>
 }
 
 /** Freezes the monotonic clock, and returns a function that advances it. */
-function stopClock(t: TestContext): (ms: number) => void {
+function freezeClock(t: TestContext): (ms: number) => void {
   let now = 0;
   t.mock.method(performance, "now", () => now);
   return (ms) => {
@@ -52,8 +52,8 @@ test("another program at the address is not mistaken for etcd", async (t) => {
     [404, "404 page not found"],
   ];
   for (const reply of replies) {
-    const { host } = await standIn(t, () => reply);
-    await assert.rejects(open(t, `etcd://${host}`).read(), /the answer is not from etcd/);
+    const { host } = await startFakeGateway(t, () => reply);
+    await assert.rejects(openTestEngine(t, `etcd://${host}`).read(), /the answer is not from etcd/);
   }
 });
 
@@ -66,20 +66,22 @@ test("etcd's error message is extracted from every form of error response", asyn
     [400, `${message}\n`],
   ];
   for (const reply of replies) {
-    const { host } = await standIn(t, () => reply);
+    const { host } = await startFakeGateway(t, () => reply);
     const errors: unknown[] = [];
-    open(t, `etcd://${host}`).watch(assert.ifError, (error) => errors.push(error));
+    openTestEngine(t, `etcd://${host}`).watch(assert.ifError, (error) => errors.push(error));
     await until(() => errors.length > 0);
     assert.equal(String(errors[0]), `EtcdError: etcd refuses: ${message}`);
   }
 });
 
 test("if the etcd user may not compact, old log chunks are still deleted, and the error explains how to allow compaction", async (t) => {
-  const advance = stopClock(t);
+  const advance = freezeClock(t);
   let compaction: Reply = [403, { code: 7, message: "etcdserver: permission denied" }];
-  const { host, paths } = await standIn(t, (path) => (path === "/v3/kv/compaction" ? compaction : done));
+  const { host, paths } = await startFakeGateway(t, (path) =>
+    path === "/v3/kv/compaction" ? compaction : successReply,
+  );
   const count = (path: string): number => paths.filter((one) => one === `/v3/kv/${path}`).length;
-  const engine = open(t, `etcd://shop:secret@${host}`);
+  const engine = openTestEngine(t, `etcd://shop:secret@${host}`);
   for (let i = 0; i < 3; i++) {
     await assert.rejects(
       engine.removeChunks(logIndex(i)),
@@ -88,7 +90,7 @@ test("if the etcd user may not compact, old log chunks are still deleted, and th
     advance(5_000);
   }
   assert.deepEqual([count("deleterange"), count("compaction")], [3, 1]);
-  compaction = done;
+  compaction = successReply;
   advance(60_000);
   await engine.removeChunks(logIndex(3));
   assert.equal(count("compaction"), 2);
@@ -99,13 +101,13 @@ test("the driver reads up to 16 small log chunks per request, and falls back to 
   const message = "grpc: received message larger than max (5243180 vs. 4194304)";
   const limits: number[] = [];
   let fitting = 16;
-  const { host } = await standIn(t, (_, request) => {
+  const { host } = await startFakeGateway(t, (_, request) => {
     const { limit } = JSON.parse(request) as { readonly limit: number };
     limits.push(limit);
     if (limit > fitting) return [429, { code: 8, message }];
     return [200, { header: {}, kvs: Array.from({ length: limit }, () => ({ value })) }];
   });
-  const engine = open(t, `etcd://${host}`);
+  const engine = openTestEngine(t, `etcd://${host}`);
   const count = async (): Promise<number> => (await engine.chunks(logIndex(0), 1024 * 1024)).length;
   assert.deepEqual([await count(), await count()], [2, 16]);
   fitting = 2;
@@ -114,28 +116,28 @@ test("the driver reads up to 16 small log chunks per request, and falls back to 
 });
 
 test("after etcd refuses the password, the client tries to log in at most once a second", async (t) => {
-  const advance = stopClock(t);
+  const advance = freezeClock(t);
   let reply: Reply = [
     400,
     { code: 3, message: "etcdserver: authentication failed, invalid user ID or password" },
   ];
-  const { host, paths } = await standIn(t, () => reply);
-  const engine = open(t, `etcd://shop:secret@${host}`);
+  const { host, paths } = await startFakeGateway(t, () => reply);
+  const engine = openTestEngine(t, `etcd://shop:secret@${host}`);
   for (let i = 0; i < 3; i++) await assert.rejects(engine.read(), /authentication failed/);
   assert.equal(paths.length, 1);
-  reply = done;
+  reply = successReply;
   advance(1_000);
   assert.equal(await engine.read(), undefined);
 });
 
 test("concurrent etcd requests that fail with an outdated auth token trigger only one new login", async (t) => {
   let outdated = 0;
-  const { host, paths } = await standIn(t, (path) =>
+  const { host, paths } = await startFakeGateway(t, (path) =>
     path === "/v3/kv/range" && outdated-- > 0
       ? [400, { message: "etcdserver: revision of auth store is old" }]
-      : done,
+      : successReply,
   );
-  const engine = open(t, `etcd://shop:secret@${host}`);
+  const engine = openTestEngine(t, `etcd://shop:secret@${host}`);
   const readThrice = () => Promise.all([engine.read(), engine.read(), engine.read()]);
   await readThrice();
   outdated = 3;

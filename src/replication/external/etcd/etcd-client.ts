@@ -22,7 +22,7 @@ export class EtcdClient {
   readonly #gateway: EtcdGateway;
   readonly #user: EtcdOptions["user"];
   /** Resolves to the token, or to `undefined` if etcd needs none. */
-  #login: Promise<string | undefined> | undefined;
+  #tokenPromise: Promise<string | undefined> | undefined;
   #loginAgainAt = Number.POSITIVE_INFINITY;
 
   constructor(options: EtcdOptions) {
@@ -36,14 +36,15 @@ export class EtcdClient {
    */
   async call(path: string, body: unknown, watcher?: Watcher): Promise<EtcdAnswer> {
     for (let left = this.#user === undefined ? 1 : attemptsMax; ; left--) {
-      const login = this.#currentLogin();
+      const login = this.#currentToken();
       try {
         return await this.#gateway.post(path, body, await login, watcher);
       } catch (error) {
         const isOutdated = isEtcdError(error, "stale-token", "no-user");
         // Discard the auth token after a timeout too. A token contains an index of etcd's own log, and a cluster
         // restored from a backup waits for that index instead of refusing the token.
-        if (this.#login === login && (isOutdated || isEtcdError(error, "silent"))) this.#login = undefined;
+        if (this.#tokenPromise === login && (isOutdated || isEtcdError(error, "silent")))
+          this.#tokenPromise = undefined;
         if (!isOutdated || left === 1) throw error;
       }
     }
@@ -53,12 +54,12 @@ export class EtcdClient {
     this.#gateway.close();
   }
 
-  #currentLogin(): Promise<string | undefined> {
-    if (this.#login === undefined || performance.now() >= this.#loginAgainAt) {
+  #currentToken(): Promise<string | undefined> {
+    if (this.#tokenPromise === undefined || performance.now() >= this.#loginAgainAt) {
       this.#loginAgainAt = Number.POSITIVE_INFINITY;
-      this.#login = this.#logIn();
+      this.#tokenPromise = this.#logIn();
     }
-    return this.#login;
+    return this.#tokenPromise;
   }
 
   async #logIn(): Promise<string | undefined> {

@@ -15,7 +15,7 @@ export const skipWithoutEtcd = !hasEtcd && "etcd is not installed";
 const host = "127.0.0.1";
 const readyWithinMs = 30_000;
 
-interface Member {
+interface EtcdMember {
   readonly name: string;
   readonly port: number;
   readonly peerPort: number;
@@ -25,9 +25,9 @@ interface Member {
 export class EtcdCluster {
   readonly #directory: string;
   readonly #flags: readonly string[];
-  readonly members: readonly Member[];
+  readonly members: readonly EtcdMember[];
 
-  private constructor(directory: string, members: readonly Member[], flags: readonly string[]) {
+  private constructor(directory: string, members: readonly EtcdMember[], flags: readonly string[]) {
     this.#flags = flags;
     this.#directory = directory;
     this.members = members;
@@ -35,7 +35,7 @@ export class EtcdCluster {
 
   /** Starts a cluster. `flags` are extra command-line flags for every member. */
   static async start(size: number, flags: readonly string[] = []): Promise<EtcdCluster> {
-    const members: Member[] = [];
+    const members: EtcdMember[] = [];
     for (let i = 1; i <= size; i++) {
       const [port, peerPort] = [await choosePort(), await choosePort()];
       members.push({ name: `etcd-${i}`, port, peerPort, process: undefined });
@@ -43,7 +43,7 @@ export class EtcdCluster {
     const cluster = new EtcdCluster(await mkdtemp(join(tmpdir(), "bazaar-etcd-")), members, flags);
     try {
       for (const member of members) cluster.startMember(member);
-      await cluster.ready();
+      await cluster.waitUntilReady();
       return cluster;
     } catch (error) {
       await cluster.close();
@@ -60,7 +60,7 @@ export class EtcdCluster {
     return `etcd://${login}${this.members.map(({ port }) => `${host}:${port}`).join(",")}`;
   }
 
-  startMember(member: Member, flags: readonly string[] = []): void {
+  startMember(member: EtcdMember, flags: readonly string[] = []): void {
     const { name, port, peerPort } = member;
     const peerUrl = `http://${host}:${peerPort}`;
     const clientUrl = `http://${host}:${port}`;
@@ -80,7 +80,7 @@ export class EtcdCluster {
     );
   }
 
-  async kill(member: Member): Promise<void> {
+  async kill(member: EtcdMember): Promise<void> {
     const { process: child } = member;
     member.process = undefined;
     if (child === undefined || child.exitCode !== null) return;
@@ -90,13 +90,13 @@ export class EtcdCluster {
   }
 
   /** Kills the member, and deletes its data. */
-  async wipe(member: Member): Promise<void> {
+  async wipe(member: EtcdMember): Promise<void> {
     await this.kill(member);
     await rm(join(this.#directory, member.name), { recursive: true });
   }
 
   /** Resolves when a majority accepts writes. */
-  async ready(user?: EtcdOptions["user"]): Promise<void> {
+  async waitUntilReady(user?: EtcdOptions["user"]): Promise<void> {
     const client = new EtcdClient({ ...this.options, ...(user && { user }) });
     const limitMs = performance.now() + readyWithinMs;
     try {

@@ -1,5 +1,5 @@
 import { after, before, test } from "node:test";
-import { describeLog } from "../../log/conformance.test-support.ts";
+import { describeLogConformance } from "../../log/conformance.test-support.ts";
 import { openLogGroup } from "../log-group.test-support.ts";
 import { EtcdCluster, hasEtcd } from "./etcd-cluster.test-support.ts";
 import { EtcdEngine } from "./etcd-engine.ts";
@@ -12,7 +12,7 @@ if (hasEtcd) {
   });
   after(() => cluster.close());
 
-  describeLog("the log on etcd", () => {
+  describeLogConformance("the log on etcd", () => {
     const prefix = `/group-${++groups}/`;
     return openLogGroup(() => {
       const engine = new EtcdEngine(cluster.options, prefix);

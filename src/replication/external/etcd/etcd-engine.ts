@@ -26,7 +26,7 @@ export interface EtcdEngineOptions extends EtcdOptions {
  */
 const chunksPerRead = { min: 2, max: 16 } as const;
 /** If the user lacks permission to compact, the driver waits this long before it tries again. */
-const compactAgainMs = 60_000;
+const compactionRetryMs = 60_000;
 const compactionAdvice =
   "its history grows until the quota is full. Run `etcdctl user grant-role USER root`, or start every member with --auto-compaction-mode periodic --auto-compaction-retention 1m and add compaction=external to the address";
 
@@ -45,19 +45,19 @@ interface WatchEvent {
 export class EtcdEngine implements Engine {
   readonly #client: EtcdClient;
   readonly #prefix: string;
-  readonly #compacts: boolean;
+  readonly #shouldCompact: boolean;
   readonly #closing = new AbortController();
   /**
    * The size of the largest chunk that the last read returned. It is used to estimate how many chunks to request next.
    */
-  #chunkBytes = Number.POSITIVE_INFINITY;
+  #largestChunkBytes = Number.POSITIVE_INFINITY;
   #refusedCompaction: { readonly error: EtcdError; readonly at: number } | undefined;
 
   /** `prefix` is prepended to all etcd keys of this market, and must end with a slash. */
   constructor(options: EtcdEngineOptions, prefix: string) {
     this.#client = new EtcdClient(options);
     this.#prefix = prefix;
-    this.#compacts = !options.compactedExternally;
+    this.#shouldCompact = !options.compactedExternally;
   }
 
   get #recordKey(): string {
@@ -69,7 +69,7 @@ export class EtcdEngine implements Engine {
   }
 
   async read(): Promise<LogRecord | undefined> {
-    const [found] = await this.#range({ key: this.#recordKey });
+    const [found] = await this.#readRange({ key: this.#recordKey });
     return found === undefined ? undefined : decodeRecord(Buffer.from(found.value, "base64").toString());
   }
 
@@ -90,17 +90,17 @@ export class EtcdEngine implements Engine {
    */
   async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
     const { min, max } = chunksPerRead;
-    const limit = Math.max(min, Math.min(max, Math.floor(maxBytes / this.#chunkBytes)));
+    const limit = Math.max(min, Math.min(max, Math.floor(maxBytes / this.#largestChunkBytes)));
     // If this read fails, perhaps because it is too large, the next read requests the minimum number of chunks.
-    this.#chunkBytes = Number.POSITIVE_INFINITY;
+    this.#largestChunkBytes = Number.POSITIVE_INFINITY;
     // Committed entries never change, so any etcd server may answer from its local copy (`serializable`).
     const range = { key: this.#chunkKey(after + 1), range_end: this.#chunkKey(2 ** 53), serializable: true };
-    const found = await this.#range({ ...range, limit }).catch((error: unknown) => {
+    const found = await this.#readRange({ ...range, limit }).catch((error: unknown) => {
       if (!isEtcdError(error, "too-large")) throw error;
-      return this.#range({ ...range, limit: min });
+      return this.#readRange({ ...range, limit: min });
     });
     const encoded = found.map(({ value }) => Buffer.from(value, "base64"));
-    if (encoded.length > 0) this.#chunkBytes = Math.max(...encoded.map(({ length }) => length));
+    if (encoded.length > 0) this.#largestChunkBytes = Math.max(...encoded.map(({ length }) => length));
     return encoded.map(decodeChunk);
   }
 
@@ -113,7 +113,7 @@ export class EtcdEngine implements Engine {
       key: this.#chunkKey(0),
       range_end: this.#chunkKey(through + 1),
     });
-    if (this.#compacts) await this.#compact((header as { readonly revision: string }).revision);
+    if (this.#shouldCompact) await this.#compact((header as { readonly revision: string }).revision);
   }
 
   /**
@@ -122,7 +122,7 @@ export class EtcdEngine implements Engine {
    */
   async #compact(revision: string): Promise<void> {
     const refused = this.#refusedCompaction;
-    if (refused !== undefined && performance.now() - refused.at < compactAgainMs) throw refused.error;
+    if (refused !== undefined && performance.now() - refused.at < compactionRetryMs) throw refused.error;
     try {
       await this.#client.call("/v3/kv/compaction", { revision });
     } catch (cause) {
@@ -190,7 +190,7 @@ export class EtcdEngine implements Engine {
     const start = this.#prefix + prefix;
     // The end of the range is the prefix with its last character, which is ASCII, increased by one.
     const end = start.slice(0, -1) + String.fromCharCode(start.charCodeAt(start.length - 1) + 1);
-    const found = await this.#range({ key: base64(start), range_end: base64(end) });
+    const found = await this.#readRange({ key: base64(start), range_end: base64(end) });
     const text = (value: string): string => Buffer.from(value, "base64").toString();
     return new Map(found.map(({ key, value }) => [text(key).slice(this.#prefix.length), text(value)]));
   }
@@ -201,7 +201,7 @@ export class EtcdEngine implements Engine {
     return Promise.resolve();
   }
 
-  async #range(request: Readonly<Record<string, unknown>>): Promise<readonly KeyValue[]> {
+  async #readRange(request: Readonly<Record<string, unknown>>): Promise<readonly KeyValue[]> {
     const { kvs = [] } = await this.#client.call("/v3/kv/range", request);
     // etcd omits empty strings from its JSON response.
     return (kvs as Partial<KeyValue>[]).map(({ key = "", value = "" }) => ({ key, value }));

@@ -3,7 +3,7 @@
  * text, as in etcd's own client, because many share a gRPC status, and a cancelled watch has no status.
  */
 
-const refusals = {
+const knownRefusals = {
   "stale-token": {
     words: /invalid auth token|revision of auth store is old|revision in header is old/,
     advice: "check that all members have the same --auth-token",
@@ -38,7 +38,7 @@ const refusals = {
  * The kind of an etcd error: one of the known refusals, `silent` if the etcd server did not answer in time, or `other`
  * if it is unreachable or refuses for another reason.
  */
-export type EtcdErrorKind = keyof typeof refusals | "silent" | "other";
+export type EtcdErrorKind = keyof typeof knownRefusals | "silent" | "other";
 
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
@@ -58,7 +58,8 @@ export function etcdRefusal(said: string): EtcdError {
   // Strip gRPC's prefix, and the byte counts in its "message too large" error, so that a repeated error has the same
   // text each time.
   const words = said.replace(/^rpc error: code = \w+ desc = | \(\d+ vs\. \d+\)$/g, "");
-  const [kind = "other", known] = Object.entries(refusals).find(([, one]) => one.words.test(words)) ?? [];
+  const [kind = "other", known] =
+    Object.entries(knownRefusals).find(([, one]) => one.words.test(words)) ?? [];
   const advice = known?.advice === undefined ? "" : `; ${known.advice}`;
   return new EtcdError(kind as EtcdErrorKind, `etcd refuses: ${words}${advice}`, words);
 }

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { makeCertificate, skipWithoutOpenssl } from "../../../lib/certificate.test-support.ts";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import { logIndex } from "../../../lib/units.ts";
-import { firstChunk, firstRecord, open, until } from "../port/driver.test-support.ts";
+import { firstChunk, firstRecord, openTestEngine, until } from "../port/driver.test-support.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { skipWithoutEtcd as skip, startEtcd } from "./etcd-cluster.test-support.ts";
 
@@ -15,7 +15,10 @@ test("the driver compacts etcd's history, unless the address says that it is com
   const client = new EtcdClient(cluster.options);
   t.after(() => client.close());
   const readHistory = () => client.call("/v3/kv/range", { key: "eA==", revision: "1" });
-  const [external, engine] = [open(t, `${cluster.url()}?compaction=external`), open(t, cluster.url())];
+  const [external, engine] = [
+    openTestEngine(t, `${cluster.url()}?compaction=external`),
+    openTestEngine(t, cluster.url()),
+  ];
   await external.write(firstRecord, firstChunk);
   await external.removeChunks(logIndex(1));
   assert.deepEqual(await external.chunks(logIndex(0), 1), []);
@@ -29,7 +32,7 @@ test("the errors for a full etcd quota and for an oversized request tell the ope
   skip,
 }, async (t) => {
   const cluster = await startEtcd(t, 1, ["--quota-backend-bytes", "500000", "--max-request-bytes", "200000"]);
-  const engine = open(t, cluster.url());
+  const engine = openTestEngine(t, cluster.url());
   for (const bytes of [300_000, 1_000_000])
     await assert.rejects(
       engine.putRecord("a", "x".repeat(bytes)),
@@ -44,8 +47,12 @@ test("the errors for a full etcd quota and for an oversized request tell the ope
 test("a watch moves to another etcd server when its server stops answering", { skip }, async (t) => {
   const cluster = await startEtcd(t, 3);
   const [first, ...others] = cluster.members;
-  const watching = open(t, cluster.url(), 1_000);
-  const writing = open(t, `etcd://${others.map(({ port }) => `127.0.0.1:${port}`).join(",")}`, 1_000);
+  const watching = openTestEngine(t, cluster.url(), 1_000);
+  const writing = openTestEngine(
+    t,
+    `etcd://${others.map(({ port }) => `127.0.0.1:${port}`).join(",")}`,
+    1_000,
+  );
   let [written, seen] = [0, 0];
   watching.watch(({ sequence }) => {
     seen = sequence;
@@ -68,17 +75,17 @@ test("the etcd driver connects with TLS, and verifies the certificate, if the ad
   const { cert, key } = makeCertificate(t);
   const port = await choosePort();
   const cluster = await startEtcd(t, 1);
-  const plain = open(t, `${cluster.url()}?tls=true`);
+  const plain = openTestEngine(t, `${cluster.url()}?tls=true`);
   await assert.rejects(plain.read(), /does not answer/);
   const [member] = cluster.members;
   assert.ok(member);
   await cluster.kill(member);
   const urls = `http://127.0.0.1:${member.port},https://127.0.0.1:${port}`;
   cluster.startMember(member, ["--listen-client-urls", urls, "--cert-file", cert, "--key-file", key]);
-  await cluster.ready();
+  await cluster.waitUntilReady();
   await assert.rejects(
-    open(t, `etcd://localhost:${port}?tls=require`).read(),
+    openTestEngine(t, `etcd://localhost:${port}?tls=require`).read(),
     /self-signed certificate; .*ca=FILE/,
   );
-  assert.equal(await open(t, `etcd://localhost:${port}?ca=${cert}`).read(), undefined);
+  assert.equal(await openTestEngine(t, `etcd://localhost:${port}?ca=${cert}`).read(), undefined);
 });

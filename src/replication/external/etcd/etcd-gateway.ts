@@ -30,8 +30,8 @@ export class EtcdGateway {
   readonly #options: GatewayOptions;
   readonly #agent: HttpAgent | HttpsAgent;
   /** One cancel function for each watch that is open on the current etcd server. */
-  readonly #watches = new Set<() => void>();
-  #current = 0;
+  readonly #watchCancellers = new Set<() => void>();
+  #currentEndpointIndex = 0;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
@@ -43,7 +43,7 @@ export class EtcdGateway {
   /** Posts a request, and rejects with `EtcdError` on failure. With a watcher, the promise settles when the watch ends. */
   post(path: string, body: unknown, token: string | undefined, watcher?: Watcher): Promise<EtcdAnswer> {
     const { endpoints, tls, timeoutMs } = this.#options;
-    const asked = this.#current;
+    const asked = this.#currentEndpointIndex;
     const { host, port } = endpoints[asked % endpoints.length] as GatewayOptions["endpoints"][number];
     const headers = token === undefined ? {} : { authorization: token };
     const options = {
@@ -63,7 +63,7 @@ export class EtcdGateway {
       const end = (): void => {
         isOver = true;
         clearTimeout(timer);
-        this.#watches.delete(end);
+        this.#watchCancellers.delete(end);
         sent.destroy();
         resolve({});
       };
@@ -76,10 +76,10 @@ export class EtcdGateway {
         // Try another etcd server next. This one may refuse only because it has no leader, or has not yet seen a newly
         // granted permission.
         if (isEtcdError(error, "silent", "other", "not-permitted") && !watcher?.signal.aborted)
-          this.#leave(asked);
+          this.#switchToNextEndpoint(asked);
       };
       const timer = setTimeout(() => fail(unanswered("silent", "timed out")), timeoutMs);
-      if (watcher !== undefined) this.#watches.add(end);
+      if (watcher !== undefined) this.#watchCancellers.add(end);
       const read = async (response: IncomingMessage): Promise<void> => {
         const isStream = watcher !== undefined && response.statusCode === 200;
         let text = "";
@@ -111,11 +111,11 @@ export class EtcdGateway {
    * Switches to the next etcd server. Open watches are ended so that they reconnect there too: a watch on a partitioned
    * or paused server would stay silent forever.
    */
-  #leave(member: number): void {
+  #switchToNextEndpoint(member: number): void {
     // Several requests may fail at once. Only the first failure switches to the next server.
-    if (this.#current !== member) return;
-    this.#current++;
-    for (const end of this.#watches) end();
+    if (this.#currentEndpointIndex !== member) return;
+    this.#currentEndpointIndex++;
+    for (const end of this.#watchCancellers) end();
   }
 }
 
@@ -123,9 +123,9 @@ export class EtcdGateway {
  * The fields of all response formats of the etcd gateway, versions 3.4 to 3.6. A watch's responses are wrapped in
  * `result`.
  */
-interface Message extends EtcdAnswer {
+interface GatewayResponse extends EtcdAnswer {
   readonly header?: unknown;
-  readonly result?: Message;
+  readonly result?: GatewayResponse;
   readonly message?: string;
   readonly error?: string | { readonly message?: string };
   readonly canceled?: boolean;
@@ -134,7 +134,7 @@ interface Message extends EtcdAnswer {
 
 /** Parses a response. Throws if it is an error, or does not come from etcd. */
 function parseAnswer(text: string, { statusCode, headers }: IncomingMessage): EtcdAnswer {
-  const parsed: Message | undefined = parseJsonObject(text);
+  const parsed: GatewayResponse | undefined = parseJsonObject(text);
   const answer = parsed?.result ?? parsed ?? {};
   const { header, message, error, canceled, cancel_reason: reason } = answer;
   // etcd keeps the stream of a cancelled watch open, so throw to end it.

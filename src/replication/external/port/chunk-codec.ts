@@ -10,10 +10,10 @@ import type { LogIndex, Term } from "../../../lib/units.ts";
 import { logIndex, replicaId, term } from "../../../lib/units.ts";
 import type { Chunk, LogRecord } from "./engine.ts";
 
-const chunkFormat = 1;
-const recordFormat = 1;
+const chunkFormatVersion = 1;
+const recordFormatVersion = 1;
 
-const chunkContent: Codec<Chunk> = record("a chunk", {
+const chunkCodec: Codec<Chunk> = record("a chunk", {
   first: varint<LogIndex>(),
   term: varint<Term>(),
   bytesBefore: varint(),
@@ -22,8 +22,8 @@ const chunkContent: Codec<Chunk> = record("a chunk", {
 
 export function encodeChunk(chunk: Chunk): Uint8Array {
   const writer = new ByteWriter(chunk.payloads.reduce((sum, { length }) => sum + length + 8, 64));
-  writer.u8(chunkFormat);
-  chunkContent.write(writer, chunk);
+  writer.u8(chunkFormatVersion);
+  chunkCodec.write(writer, chunk);
   return writer.finish();
 }
 
@@ -31,16 +31,16 @@ export function encodeChunk(chunk: Chunk): Uint8Array {
 export function decodeChunk(encoded: Uint8Array): Chunk {
   const reader = new ByteReader(encoded);
   const format = reader.u8();
-  if (format !== chunkFormat)
+  if (format !== chunkFormatVersion)
     throw new DecodeError(`a stored batch of log entries has the unknown format version ${format}`);
-  const chunk = chunkContent.read(reader);
+  const chunk = chunkCodec.read(reader);
   reader.end();
   return chunk;
 }
 
 /** Encodes the log record as JSON, so that operators can read it with etcdctl or psql. */
 export function encodeRecord(record: LogRecord): string {
-  return JSON.stringify({ format: recordFormat, ...record });
+  return JSON.stringify({ format: recordFormatVersion, ...record });
 }
 
 /** Decodes a stored record. Throws `DecodeError` if it is malformed. */
@@ -51,7 +51,7 @@ export function decodeRecord(text: string): LogRecord {
   } catch (error) {
     throw new DecodeError(`the log's control record in etcd or PostgreSQL is not valid JSON: ${error}`);
   }
-  if (fields.format !== recordFormat)
+  if (fields.format !== recordFormatVersion)
     throw new DecodeError(`the log's control record has the unknown format version ${fields.format}`);
   const count = (name: string, from: Record<string, unknown> = fields): number => {
     const value = from[name];

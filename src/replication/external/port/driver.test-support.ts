@@ -28,7 +28,7 @@ export const firstChunk: Chunk = {
 };
 
 /** Opens an engine that is closed after the test. The default timeout is long enough for a busy machine. */
-export function open(t: TestContext, url: string, timeoutMs = 20_000): Engine {
+export function openTestEngine(t: TestContext, url: string, timeoutMs = 20_000): Engine {
   const engine = openEngine(url, timeoutMs);
   t.after(() => engine.close());
   return engine;

@@ -4,7 +4,7 @@
  * refused.
  */
 
-type Options = ReadonlyMap<string, string>;
+type UrlOptions = ReadonlyMap<string, string>;
 
 /**
  * Maps each option to its valid values: "text" for any string, a list of allowed values, or a function that returns why
@@ -20,11 +20,11 @@ export type TlsMode = (typeof tlsModes)[number];
 
 const trueValues = ["yes", "true", "on", "1", "require", "required", "enable", "enabled", "verify-full"];
 const falseValues = ["no", "false", "off", "0", "disable", "disabled", "none"];
-const isOn = (value: string): boolean => trueValues.includes(value.toLowerCase());
-const onOrOff = (value: string): string | undefined =>
-  isOn(value) || falseValues.includes(value.toLowerCase()) ? undefined : 'write "yes" or "no"';
+const isTrueValue = (value: string): boolean => trueValues.includes(value.toLowerCase());
+const booleanValueProblem = (value: string): string | undefined =>
+  isTrueValue(value) || falseValues.includes(value.toLowerCase()) ? undefined : 'write "yes" or "no"';
 
-const tlsOptions: OptionRules = { tls: onOrOff, ca: "text", cert: "text", key: "text" };
+const tlsOptions: OptionRules = { tls: booleanValueProblem, ca: "text", cert: "text", key: "text" };
 
 export const etcdOptions: OptionRules = { ...tlsOptions, compaction: ["external"] };
 
@@ -32,7 +32,7 @@ export const postgresOptions: OptionRules = {
   name: "text",
   replication: ["external"],
   ...tlsOptions,
-  ssl: onOrOff,
+  ssl: booleanValueProblem,
   sslmode: tlsModes,
   sslrootcert: "text",
   sslcert: "text",
@@ -53,7 +53,7 @@ export const postgresOptions: OptionRules = {
 };
 
 /** Options of other clients that Bazaar does not support, and what to use instead. */
-const replacements: readonly (readonly [RegExp, string])[] = [
+const adviceForUnsupportedOptions: readonly (readonly [RegExp, string])[] = [
   [/^(user|password|host|hostaddr|port|dbname)$/, "write USER:PASSWORD@HOST:PORT/DATABASE instead"],
   [/^(schema|currentSchema|search_path)$/, "remove it, or name the market with name=NAME"],
 ];
@@ -62,11 +62,12 @@ const replacements: readonly (readonly [RegExp, string])[] = [
  * Returns why these URL options are invalid, or `undefined` if they are valid. The text is the rest of a sentence whose
  * subject is the URL, such as "has the unknown option …".
  */
-export function optionsProblem(options: Options, rules: OptionRules): string | undefined {
+export function optionsProblem(options: UrlOptions, rules: OptionRules): string | undefined {
   for (const [key, value] of options) {
     const rule = Object.hasOwn(rules, key) ? rules[key] : undefined;
     if (rule === undefined) {
-      const instead = rules === postgresOptions && replacements.find(([keys]) => keys.test(key))?.[1];
+      const instead =
+        rules === postgresOptions && adviceForUnsupportedOptions.find(([keys]) => keys.test(key))?.[1];
       return `has the unknown option "${key}"; ${instead || `remove it, or use one of ${Object.keys(rules).join(", ")}`}`;
     }
     if (rule === "text") continue;
@@ -81,22 +82,25 @@ function choiceProblem(value: string, choices: readonly string[]): string | unde
   return `only ${choices.map((one) => `"${one}"`).join(" or ")} is possible`;
 }
 
-const fileOptions = { ca: "sslrootcert", cert: "sslcert", key: "sslkey" } as const;
+const libpqFileOptionNames = { ca: "sslrootcert", cert: "sslcert", key: "sslkey" } as const;
 
 /**
  * Returns the path of a TLS file, given by Bazaar's option (such as `ca`) or by libpq's (`sslrootcert`).
  * `sslrootcert=system` names no file.
  */
-export function tlsFile(options: Options, name: keyof typeof fileOptions): string | undefined {
-  const ofLibpq = options.get(fileOptions[name]);
+export function tlsFilePath(
+  options: UrlOptions,
+  name: keyof typeof libpqFileOptionNames,
+): string | undefined {
+  const ofLibpq = options.get(libpqFileOptionNames[name]);
   return options.get(name) ?? (name === "ca" && ofLibpq === "system" ? undefined : ofLibpq);
 }
 
 /** The TLS modes that the options `tls`, `ssl` and `sslmode` request, the weakest first. */
-function requestedModes(options: Options): readonly TlsMode[] {
+function requestedTlsModes(options: UrlOptions): readonly TlsMode[] {
   const modeOf = (key: string, ifOn: TlsMode): TlsMode | undefined => {
     const value = options.get(key);
-    return value === undefined ? undefined : isOn(value) ? ifOn : "disable";
+    return value === undefined ? undefined : isTrueValue(value) ? ifOn : "disable";
   };
   const requested = [modeOf("tls", "verify-full"), modeOf("ssl", "require"), options.get("sslmode")];
   return tlsModes.filter((mode) => requested.includes(mode));
@@ -106,25 +110,29 @@ function requestedModes(options: Options): readonly TlsMode[] {
  * Returns the strongest TLS mode that the (already validated) options ask for. A certificate or key file implies TLS,
  * unless `sslmode` says otherwise.
  */
-export function tlsModeOf(options: Options): TlsMode {
-  const mode = requestedModes(options).at(-1) ?? "disable";
-  const hasFile = Object.entries(fileOptions).some((names) => names.some((name) => options.has(name)));
+export function tlsModeOf(options: UrlOptions): TlsMode {
+  const mode = requestedTlsModes(options).at(-1) ?? "disable";
+  const hasFile = Object.entries(libpqFileOptionNames).some((names) =>
+    names.some((name) => options.has(name)),
+  );
   return mode === "disable" && hasFile && !options.has("sslmode") ? "verify-full" : mode;
 }
 
-function tlsProblem(options: Options): string | undefined {
+function tlsProblem(options: UrlOptions): string | undefined {
   const insists = (mode: TlsMode): boolean => tlsModes.indexOf(mode) >= tlsModes.indexOf("require");
-  const requested = requestedModes(options);
+  const requested = requestedTlsModes(options);
   if (requested.length > 1 && !requested.every(insists))
     return "contradicts itself about TLS; keep only one of tls, ssl and sslmode";
-  const twice = Object.entries(fileOptions).find((names) => names.every((name) => options.has(name)));
+  const twice = Object.entries(libpqFileOptionNames).find((names) =>
+    names.every((name) => options.has(name)),
+  );
   if (twice !== undefined) return `has both ${twice.join(" and ")}, which mean the same; keep only one`;
   const mode = tlsModeOf(options);
   // Anybody can get a certificate from a public authority, so trusting those authorities is pointless unless the host
   // name is checked.
   if (mode !== "verify-full" && options.get("sslrootcert") === "system")
     return "has sslrootcert=system, which proves nothing unless the host's name is checked; write sslmode=verify-full";
-  if (mode === "verify-ca" && tlsFile(options, "ca") === undefined)
+  if (mode === "verify-ca" && tlsFilePath(options, "ca") === undefined)
     return "has sslmode=verify-ca, but names no authority; add sslrootcert=FILE, or write sslmode=verify-full";
   if (options.get("channel_binding") === "require" && !insists(mode))
     return "has channel_binding=require, which needs TLS; add sslmode=require";

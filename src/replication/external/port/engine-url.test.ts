@@ -45,7 +45,7 @@ test("parseEngineUrl takes the database from a PostgreSQL URL's path, and the ma
   assert.deepEqual([short.name, short.database, short.user?.password], ["bazaar", "me", ""]);
 });
 
-const modes: Readonly<Record<string, TlsMode>> = {
+const tlsModesByUrl: Readonly<Record<string, TlsMode>> = {
   "etcd://a": "disable",
   "etcd://a?tls=no": "disable",
   "etcd://a?tls=False": "disable",
@@ -68,14 +68,14 @@ const modes: Readonly<Record<string, TlsMode>> = {
   "postgres://u%40server:p@azure.example/db?ssl=true": "require",
   "postgresql://u:p@a,b/db?target_session_attrs=read-write&sslmode=prefer": "prefer",
 };
-for (const [url, mode] of Object.entries(modes)) {
+for (const [url, mode] of Object.entries(tlsModesByUrl)) {
   test(`the address ${url} has the TLS mode ${mode}`, () => {
     const parsed = parseEngineUrl(url);
     assert.equal(typeof parsed === "string" ? parsed : tlsModeOf(parsed.options), mode);
   });
 }
 
-const refused: Readonly<Record<string, RegExp>> = {
+const errorsByInvalidUrl: Readonly<Record<string, RegExp>> = {
   "http://a": /must begin with etcd:\/\//,
   "etcd://": /no valid host/,
   "etcd://a,,b": /no valid host/,
@@ -113,7 +113,7 @@ const refused: Readonly<Record<string, RegExp>> = {
   "postgres://me:secret/?secret@a": /write %40 for @/,
   "postgres://me:x@secret?secret@a": /write %40 for @/,
 };
-for (const [url, reason] of Object.entries(refused)) {
+for (const [url, reason] of Object.entries(errorsByInvalidUrl)) {
   test(`parseEngineUrl refuses ${url} and explains why, without revealing a password`, () => {
     const parsed = parseEngineUrl(url);
     assert.ok(typeof parsed === "string");

@@ -29,7 +29,7 @@ interface SchemeRules {
   readonly nameLength: number;
 }
 
-const rules: Readonly<Record<EngineScheme, SchemeRules>> = {
+const rulesByScheme: Readonly<Record<EngineScheme, SchemeRules>> = {
   etcd: { port: 2379, options: etcdOptions, nameLength: 64 },
   // PostgreSQL truncates longer identifiers, so two markets could end up with the same schema.
   postgres: { port: 5432, options: postgresOptions, nameLength: 63 },
@@ -49,7 +49,7 @@ export function parseEngineUrl(text: string): EngineAddress | string {
     /^([^:]*):\/\/(?:([^@/]*)@)?([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/.exec(text) ?? [];
   const scheme = engineSchemes.find((one) => one === (given === "postgresql" ? "postgres" : given));
   if (scheme === undefined) return `must begin with ${engineSchemes.map((one) => `${one}://`).join(" or ")}`;
-  const { port: defaultPort, options: optionRules, nameLength } = rules[scheme];
+  const { port: defaultPort, options: optionRules, nameLength } = rulesByScheme[scheme];
   // Refuse a stray `@` first. Otherwise part of a password could be mistaken for a host, and appear in an error
   // message.
   if (`${hosts}/${path}`.includes("@")) return unescapedCharacterProblem;
@@ -73,7 +73,7 @@ export function parseEngineUrl(text: string): EngineAddress | string {
     return refused(
       `has the name "${name}"; a name has 1 to ${nameLength} letters, digits, dots, dashes or underscores`,
     );
-  const user = login === undefined ? undefined : userOf(login);
+  const user = login === undefined ? undefined : parseUserAndPassword(login);
   // Some of PostgreSQL's ways to authenticate need no password.
   if (user !== undefined && !login?.includes(":") && !isPostgres)
     return "has a user without a password: write user:password@host";
@@ -89,7 +89,7 @@ export function parseEngineUrl(text: string): EngineAddress | string {
   };
 }
 
-function userOf(login: string): { readonly name: string; readonly password: string } {
+function parseUserAndPassword(login: string): { readonly name: string; readonly password: string } {
   const [name = "", ...password] = login.split(":");
   return { name: percentDecode(name), password: percentDecode(password.join(":")) };
 }

@@ -7,9 +7,9 @@ import { type PostgresOptions, PostgresSession } from "./postgres-session.ts";
 export class PostgresClient {
   readonly #options: PostgresOptions;
   readonly #sessions = new Set<PostgresSession>();
-  #idle: PostgresSession[] = [];
+  #idleSessions: PostgresSession[] = [];
   /** The index of the server that is tried first. */
-  #preferred = 0;
+  #preferredEndpointIndex = 0;
   #closed = false;
 
   constructor(options: PostgresOptions) {
@@ -17,14 +17,14 @@ export class PostgresClient {
   }
 
   /** Runs `act` on a connection to the primary. If it throws, the statement may or may not have taken effect. */
-  async use<T>(act: (session: PostgresSession) => Promise<T>): Promise<T> {
-    const session = this.#takeIdle() ?? (await this.#connect());
+  async withSession<T>(act: (session: PostgresSession) => Promise<T>): Promise<T> {
+    const session = this.#takeIdleSession() ?? (await this.#connect());
     try {
       const result = await act(session);
-      this.#idle.push(session);
+      this.#idleSessions.push(session);
       return result;
     } catch (error) {
-      this.#leave(session);
+      this.#abandonServer(session);
       throw error;
     }
   }
@@ -33,11 +33,11 @@ export class PostgresClient {
     this.#closed = true;
     for (const session of this.#sessions) session.close();
     this.#sessions.clear();
-    this.#idle = [];
+    this.#idleSessions = [];
   }
 
-  #takeIdle(): PostgresSession | undefined {
-    for (let session = this.#idle.pop(); session !== undefined; session = this.#idle.pop()) {
+  #takeIdleSession(): PostgresSession | undefined {
+    for (let session = this.#idleSessions.pop(); session !== undefined; session = this.#idleSessions.pop()) {
       if (session.isOpen) return session;
       this.#sessions.delete(session);
     }
@@ -49,20 +49,20 @@ export class PostgresClient {
    * next server. This is needed because after a failover, the old primary may still accept connections and answer
    * reads; only its writes are never confirmed.
    */
-  #leave(session: PostgresSession): void {
+  #abandonServer(session: PostgresSession): void {
     const { endpoints } = this.#options;
-    this.#preferred = (endpoints.indexOf(session.endpoint) + 1) % endpoints.length;
-    for (const each of [session, ...this.#idle]) {
+    this.#preferredEndpointIndex = (endpoints.indexOf(session.endpoint) + 1) % endpoints.length;
+    for (const each of [session, ...this.#idleSessions]) {
       each.close();
       this.#sessions.delete(each);
     }
-    this.#idle = [];
+    this.#idleSessions = [];
   }
 
   async #connect(): Promise<PostgresSession> {
     const { endpoints } = this.#options;
     const failures: unknown[] = [];
-    const first = this.#preferred;
+    const first = this.#preferredEndpointIndex;
     for (const endpoint of [...endpoints.slice(first), ...endpoints.slice(0, first)]) {
       if (this.#closed) break;
       try {
@@ -72,7 +72,7 @@ export class PostgresClient {
           break;
         }
         this.#sessions.add(session);
-        this.#preferred = endpoints.indexOf(endpoint);
+        this.#preferredEndpointIndex = endpoints.indexOf(endpoint);
         return session;
       } catch (error) {
         // List failures in the order of the hosts in the URL, so that the message is the same whichever server was

@@ -11,8 +11,8 @@ import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import { findPostgresPrograms, userForPostgres } from "./postgres-programs.test-support.ts";
 import type { PostgresOptions } from "./postgres-session.ts";
 
-const programs = findPostgresPrograms();
-export const hasPostgres = programs !== undefined;
+const postgresBinDirectory = findPostgresPrograms();
+export const hasPostgres = postgresBinDirectory !== undefined;
 export const skipWithoutPostgres = !hasPostgres && "PostgreSQL is not installed";
 
 const host = "127.0.0.1";
@@ -20,7 +20,7 @@ const user = { name: "shop", password: "p@ss:word" };
 const database = "postgres";
 const readyWithinMs = 60_000;
 
-const settings = `
+const serverSettings = `
 listen_addresses = '${host}'
 max_connections = 200
 shared_buffers = 16MB
@@ -47,12 +47,12 @@ export class PostgresCluster {
 
   /** Starts servers with these names. The first one is the primary, and each write waits for one of the others. */
   static start(...names: readonly string[]): Promise<PostgresCluster> {
-    return PostgresCluster.#start(names, settings + fsyncOffSetting);
+    return PostgresCluster.#start(names, serverSettings + fsyncOffSetting);
   }
 
   /** Starts servers as `start` does, but with fsync enabled, for benchmarks. */
   static startDurable(...names: readonly string[]): Promise<PostgresCluster> {
-    return PostgresCluster.#start(names, settings);
+    return PostgresCluster.#start(names, serverSettings);
   }
 
   static async #start(names: readonly string[], configuration: string): Promise<PostgresCluster> {
@@ -99,7 +99,7 @@ export class PostgresCluster {
 
   /** Restarts a server after `kill`, in the role that it had. */
   restart(server: PostgresServer): void {
-    this.#run(server);
+    this.#startServer(server);
   }
 
   /**
@@ -117,8 +117,8 @@ export class PostgresCluster {
     for (const server of standbys) {
       if (server === primary) continue;
       await this.kill(server);
-      await this.#follow(server, primary);
-      this.#run(server);
+      await this.#configureStandby(server, primary);
+      this.#startServer(server);
     }
     await this.query(primary, "SELECT pg_promote()");
   }
@@ -163,7 +163,7 @@ export class PostgresCluster {
     }
     const [primary, ...standbys] = this.#servers as [PostgresServer, ...PostgresServer[]];
     const { directory } = primary;
-    this.#execute(join(programs ?? "", "initdb"), [
+    this.#runProgram(join(postgresBinDirectory ?? "", "initdb"), [
       ...["-D", directory, "-U", user.name, `--pwfile=${passwordFile}`, "-A", "scram-sha-256"],
       ...["--locale=C", "--encoding=UTF8", "--no-sync"],
     ]);
@@ -174,29 +174,29 @@ export class PostgresCluster {
     );
     // The primary has never run, so a plain copy of its files can serve as a standby.
     for (const standby of standbys) {
-      this.#execute("cp", ["-R", directory, standby.directory]);
+      this.#runProgram("cp", ["-R", directory, standby.directory]);
       await writeFile(join(standby.directory, "standby.signal"), "");
-      await this.#follow(standby, primary);
+      await this.#configureStandby(standby, primary);
     }
-    for (const server of this.#servers) this.#run(server);
+    for (const server of this.#servers) this.#startServer(server);
     await this.query(primary, "SELECT");
   }
 
-  async #follow(standby: PostgresServer, { port }: PostgresServer): Promise<void> {
+  async #configureStandby(standby: PostgresServer, { port }: PostgresServer): Promise<void> {
     const source = `host=${host} port=${port} user=${user.name} password=${user.password} application_name=${standby.name}`;
     await appendFile(join(standby.directory, "postgresql.conf"), `primary_conninfo = '${source}'\n`);
   }
 
-  #run(server: PostgresServer): void {
+  #startServer(server: PostgresServer): void {
     const words = ["-D", server.directory, "-p", `${server.port}`, "-k", this.#directory];
-    server.process = spawn(join(programs ?? "", "postgres"), words, {
+    server.process = spawn(join(postgresBinDirectory ?? "", "postgres"), words, {
       ...this.#runAs,
       cwd: this.#directory,
       stdio: "ignore",
     });
   }
 
-  #execute(command: string, words: readonly string[]): void {
+  #runProgram(command: string, words: readonly string[]): void {
     const { status, error, stderr } = spawnSync(command, words, {
       ...this.#runAs,
       cwd: this.#directory,

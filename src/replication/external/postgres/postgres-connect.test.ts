@@ -8,11 +8,11 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { makeCertificate, skipWithoutOpenssl } from "../../../lib/certificate.test-support.ts";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
-import { open, until } from "../port/driver.test-support.ts";
+import { openTestEngine, until } from "../port/driver.test-support.ts";
 import { PostgresCluster, skipWithoutPostgres } from "./postgres-cluster.test-support.ts";
 
 /** The server's pg_hba.conf. Each user is named after the way that it must connect or authenticate. */
-const access = `
+const pgHbaConf = `
 host      all shop      127.0.0.1/32 scram-sha-256
 host      all scram     127.0.0.1/32 scram-sha-256
 hostssl   all encrypted 127.0.0.1/32 trust
@@ -42,7 +42,7 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
       async (t) => {
         const name = `connection-${++connections}`;
         const options = `replication=external&application_name=${name}&${query}`;
-        const read = open(t, `postgres://${login}:${server.port}/${database}?${options}`).read();
+        const read = openTestEngine(t, `postgres://${login}:${server.port}/${database}?${options}`).read();
         if (expected instanceof RegExp) {
           await assert.rejects(read, expected);
           await assert.rejects(read, ({ message }: Error) => !message.includes("secret"));
@@ -79,7 +79,7 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
     copyFileSync(path, join(server.directory, name));
     chownSync(join(server.directory, name), uid, gid);
   }
-  writeFileSync(join(server.directory, "pg_hba.conf"), access);
+  writeFileSync(join(server.directory, "pg_hba.conf"), pgHbaConf);
   for (const text of [
     "ALTER SYSTEM SET ssl_ca_file = 'root.crt'",
     "ALTER SYSTEM SET ssl = on",
@@ -114,7 +114,7 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
 test("a watch on unreachable PostgreSQL servers reports each connection failure, and keeps polling", async (t) => {
   const errors: unknown[] = [];
   const hosts = `127.0.0.1:${await choosePort()},127.0.0.1:${await choosePort()}`;
-  open(t, `postgres://shop@${hosts}`).watch(assert.ifError, (error) => errors.push(error));
+  openTestEngine(t, `postgres://shop@${hosts}`).watch(assert.ifError, (error) => errors.push(error));
   await until(() => errors.length >= 2);
   assert.match(String(errors[0]), /PostgreSQL at .* ECONNREFUSED/);
 });

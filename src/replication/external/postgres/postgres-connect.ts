@@ -1,7 +1,7 @@
 /** Opens a connection to one PostgreSQL server, and logs in, as securely as the options demand. */
 import type { ConnectionOptions } from "node:tls";
 import type { Client } from "pg";
-import { type PostgresEndpoint, PostgresError, postgresFailure } from "./postgres-error.ts";
+import { type PostgresEndpoint, PostgresError, toPostgresError } from "./postgres-error.ts";
 
 export interface ConnectOptions {
   readonly database: string;
@@ -35,10 +35,10 @@ export async function connectPostgres(endpoint: PostgresEndpoint, options: Conne
   try {
     return await connectWith(first, endpoint, options);
   } catch (cause) {
-    const error = postgresFailure(endpoint, cause);
+    const error = toPostgresError(endpoint, cause);
     if (optionalTls === undefined || (cause as Error).message === "timeout expired") throw error;
     return await connectWith(second, endpoint, options).catch((secondCause: unknown) => {
-      const { message } = postgresFailure(endpoint, secondCause);
+      const { message } = toPostgresError(endpoint, secondCause);
       if (message !== error.message) error.message += `; ${second ? "with" : "without"} TLS, ${message}`;
       throw error;
     });

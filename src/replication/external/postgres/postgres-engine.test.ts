@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { logIndex } from "../../../lib/units.ts";
-import { describeLog } from "../../log/conformance.test-support.ts";
-import { bytes, type LogGroup, take, text } from "../../log/group.test-support.ts";
+import { describeLogConformance } from "../../log/conformance.test-support.ts";
+import { bytes, type LogGroup, readCommittedEntries, text } from "../../log/group.test-support.ts";
 import { openLogGroup } from "../log-group.test-support.ts";
 import { firstRecord as record } from "../port/driver.test-support.ts";
 import { hasPostgres, PostgresCluster } from "./postgres-cluster.test-support.ts";
@@ -25,7 +25,7 @@ if (hasPostgres) {
     });
   };
 
-  describeLog("the log on PostgreSQL", openGroup);
+  describeLogConformance("the log on PostgreSQL", openGroup);
 
   test("all replicas still read the same committed entries after the PostgreSQL primary dies and a standby is promoted", async () => {
     const group = await openGroup();
@@ -54,7 +54,7 @@ if (hasPostgres) {
       await cluster.promote(cluster.server("b"), cluster.server("c"));
       await deliverMore(50);
       for (const member of group.members()) {
-        const entries = await take(member, delivered.length);
+        const entries = await readCommittedEntries(member, delivered.length);
         assert.deepEqual(
           entries.map(({ payload }) => text(payload)),
           delivered,

@@ -19,13 +19,13 @@ import {
   standbyNamesSql,
   synchronousCommitSql,
 } from "./postgres-session.ts";
-import { createTables, type PostgresTables, tablesIn } from "./postgres-tables.ts";
+import { createTables, type PostgresTables, tableNamesInSchema } from "./postgres-tables.ts";
 
 /**
  * How often `watch` polls for a new log record. LISTEN/NOTIFY would avoid polling, but LISTEN fails behind connection
  * poolers, and NOTIFY serializes commits.
  */
-const pollMs = 25;
+const watchPollMs = 25;
 
 /**
  * SQL that makes a read wait for a standby, which only transactions with a write do. It emits a WAL message, the
@@ -40,31 +40,31 @@ export class PostgresEngine implements Engine {
   readonly #replicatedExternally: boolean;
   #hasTables = false;
   /** The `sequence` of the newest log record that this replica has read or written. */
-  #seen = 0;
+  #newestSeenSequence = 0;
   #closed = false;
 
   /** `schema` is the PostgreSQL schema that contains this market's tables. */
   constructor(options: PostgresOptions, schema: string) {
     this.#client = new PostgresClient(options);
     this.#schema = schema;
-    this.#tables = tablesIn(schema);
+    this.#tables = tableNamesInSchema(schema);
     this.#replicatedExternally = options.replicatedExternally;
   }
 
   async read(): Promise<LogRecord | undefined> {
-    const [found] = await this.#run<{ readonly record: string | null }>(
+    const [found] = await this.#runConfirmed<{ readonly record: string | null }>(
       `SELECT record, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN ${this.#tables.state} ON true`,
     );
     if (typeof found?.record !== "string") return undefined;
     const record = decodeRecord(found.record);
-    this.#seen = Math.max(this.#seen, record.sequence);
+    this.#newestSeenSequence = Math.max(this.#newestSeenSequence, record.sequence);
     return record;
   }
 
   async write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean> {
     const { state, chunks } = this.#tables;
     // A concurrent write of the same sequence waits for this row, and then finds the sequence changed.
-    const [answer] = await this.#run<{ readonly done: boolean }>(
+    const [answer] = await this.#runConfirmed<{ readonly done: boolean }>(
       `WITH replaced AS (
         UPDATE ${state} SET sequence = $1::bigint, record = $2 WHERE sequence = $1::bigint - 1 RETURNING sequence
       ), added AS (
@@ -79,7 +79,7 @@ export class PostgresEngine implements Engine {
       ],
     );
     if (!answer?.done) return false;
-    this.#seen = Math.max(this.#seen, record.sequence);
+    this.#newestSeenSequence = Math.max(this.#newestSeenSequence, record.sequence);
     return true;
   }
 
@@ -88,7 +88,7 @@ export class PostgresEngine implements Engine {
    * these indexes.
    */
   async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
-    const found = await this.#run<{ readonly data: Buffer | null }>(
+    const found = await this.#runConfirmed<{ readonly data: Buffer | null }>(
       `SELECT data, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN (
         SELECT last, data, sum(length(data)) OVER (ORDER BY last) - length(data) AS bytes_before
         FROM (SELECT last, data FROM ${this.#tables.chunks} WHERE last > $1 ORDER BY last LIMIT $2) AS next
@@ -100,7 +100,7 @@ export class PostgresEngine implements Engine {
 
   /** Deletes the log chunks up to the index `through`. Autovacuum later reclaims their space. */
   async removeChunks(through: LogIndex): Promise<void> {
-    await this.#run(
+    await this.#runConfirmed(
       `WITH removed AS (DELETE FROM ${this.#tables.chunks} WHERE last <= $1) SELECT ${standbyNamesSql} FROM ${synchronousCommitSql}`,
       [through],
     );
@@ -110,9 +110,9 @@ export class PostgresEngine implements Engine {
     let timer: NodeJS.Timeout | undefined;
     let hasEnded = false;
     const poll = async (): Promise<void> => {
-      let pauseMs = pollMs;
+      let pauseMs = watchPollMs;
       try {
-        const record = (await this.#hasNews()) ? await this.read() : undefined;
+        const record = (await this.#hasNewRecord()) ? await this.read() : undefined;
         if (record !== undefined && !hasEnded) listener(record);
       } catch (error) {
         pauseMs = engineTimes.pollMs;
@@ -128,7 +128,7 @@ export class PostgresEngine implements Engine {
   }
 
   async putRecord(key: string, value: string): Promise<void> {
-    await this.#run(
+    await this.#runConfirmed(
       `WITH put AS (
         INSERT INTO ${this.#tables.texts} (key, value) VALUES ($1, $2)
         ON CONFLICT (key) DO UPDATE SET value = excluded.value
@@ -142,7 +142,7 @@ export class PostgresEngine implements Engine {
    * have the only copy.
    */
   async addRecord(key: string, value: string): Promise<boolean> {
-    const [answer] = await this.#run<{ readonly done: boolean }>(
+    const [answer] = await this.#runConfirmed<{ readonly done: boolean }>(
       `WITH added AS (
         INSERT INTO ${this.#tables.texts} (key, value) VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING key
       ) SELECT EXISTS (SELECT FROM added) AS done, ${standbyNamesSql} FROM ${standbyConfirmationSql}`,
@@ -152,14 +152,14 @@ export class PostgresEngine implements Engine {
   }
 
   async removeRecord(key: string): Promise<void> {
-    await this.#run(
+    await this.#runConfirmed(
       `WITH removed AS (DELETE FROM ${this.#tables.texts} WHERE key = $1) SELECT ${standbyNamesSql} FROM ${synchronousCommitSql}`,
       [key],
     );
   }
 
   async records(prefix: string): Promise<ReadonlyMap<string, string>> {
-    const found = await this.#run<{ readonly key: string | null; readonly value: string }>(
+    const found = await this.#runConfirmed<{ readonly key: string | null; readonly value: string }>(
       `SELECT key, value, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN ${this.#tables.texts} ON starts_with(key, $1)`,
       [prefix],
     );
@@ -176,10 +176,10 @@ export class PostgresEngine implements Engine {
    * Whether the log record has changed since this replica last saw it. The answer is only a hint, so a plain SELECT
    * suffices, which does not involve the standbys.
    */
-  async #hasNews(): Promise<boolean> {
+  async #hasNewRecord(): Promise<boolean> {
     const text = `SELECT sequence > $1 AS news FROM ${this.#tables.state}`;
-    const [answer] = await this.#use((session) =>
-      session.run<{ readonly news: boolean }>(text, [this.#seen]),
+    const [answer] = await this.#withSession((session) =>
+      session.run<{ readonly news: boolean }>(text, [this.#newestSeenSequence]),
     );
     return answer?.news === true;
   }
@@ -189,8 +189,8 @@ export class PostgresEngine implements Engine {
    * `synchronous_standby_names` in the column `standbys`. That setting is checked again after the commit, because
    * clearing it silently ends every wait for a standby.
    */
-  #run<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
-    return this.#use(async (session) => {
+  #runConfirmed<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
+    return this.#withSession(async (session) => {
       const rows = await session.run<Row>(text, values);
       if (this.#replicatedExternally) return rows;
       session.requireStandbys(rows[0]);
@@ -199,9 +199,9 @@ export class PostgresEngine implements Engine {
     });
   }
 
-  async #use<T>(act: (session: PostgresSession) => Promise<T>): Promise<T> {
+  async #withSession<T>(act: (session: PostgresSession) => Promise<T>): Promise<T> {
     try {
-      return await this.#client.use(async (session) => {
+      return await this.#client.withSession(async (session) => {
         if (!this.#hasTables) await createTables(session, this.#schema);
         this.#hasTables = true;
         return await act(session);

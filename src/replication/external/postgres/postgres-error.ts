@@ -22,7 +22,7 @@ const passwordAdvice = "check the user and the password in the address, or in BA
  * Advice for known errors. A pattern matches either an SQLSTATE code (because the server's texts may be translated) or
  * a message of the `pg` package.
  */
-const advice: readonly (readonly [RegExp, string])[] = [
+const adviceByErrorPattern: readonly (readonly [RegExp, string])[] = [
   [/^28P01|client password must be/, passwordAdvice],
   [
     /^28000/,
@@ -42,10 +42,10 @@ const advice: readonly (readonly [RegExp, string])[] = [
  * Converts an error of the `pg` package to a `PostgresError` with advice. The server's DETAIL text is left out, because
  * it contains process ids and stored values.
  */
-export function postgresFailure(endpoint: PostgresEndpoint, error: unknown): PostgresError {
+export function toPostgresError(endpoint: PostgresEndpoint, error: unknown): PostgresError {
   if (error instanceof PostgresError) return error;
   const { code, hint } = error as { readonly code?: string; readonly hint?: string };
   const words = connectionProblem(error);
-  const next = advice.find(([pattern]) => pattern.test(`${code} ${words}`))?.[1] ?? hint;
+  const next = adviceByErrorPattern.find(([pattern]) => pattern.test(`${code} ${words}`))?.[1] ?? hint;
   return new PostgresError(endpoint, `cannot be used: ${words}${next ? `; ${next}` : ""}`, error);
 }

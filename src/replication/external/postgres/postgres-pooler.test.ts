@@ -5,13 +5,13 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
-import { firstRecord, open, until } from "../port/driver.test-support.ts";
+import { firstRecord, openTestEngine, until } from "../port/driver.test-support.ts";
 import { PostgresCluster, skipWithoutPostgres } from "./postgres-cluster.test-support.ts";
 import { userForPostgres } from "./postgres-programs.test-support.ts";
 
 /** The path of PgBouncer, if it is installed. Debian puts it in /usr/sbin, outside an ordinary user's PATH. */
-const program = ["pgbouncer", "/usr/sbin/pgbouncer"].find((one) => spawnSync(one, ["-V"]).status === 0);
-const skip = skipWithoutPostgres || (program === undefined && "PgBouncer is not installed");
+const pgBouncerPath = ["pgbouncer", "/usr/sbin/pgbouncer"].find((one) => spawnSync(one, ["-V"]).status === 0);
+const skip = skipWithoutPostgres || (pgBouncerPath === undefined && "PgBouncer is not installed");
 
 test("behind PgBouncer, a write fails if its synchronous standby is dead, and the driver cancels the server's wait", {
   skip,
@@ -37,10 +37,10 @@ test("behind PgBouncer, a write fails if its synchronous standby is dead, and th
     ...["pool_mode = transaction", "server_reset_query_always = 1"],
   ];
   writeFileSync(file, `${lines.join("\n")}\n`, { mode: 0o644 });
-  const pooler = spawn(program ?? "", [file], { ...userForPostgres(), stdio: "ignore" });
+  const pooler = spawn(pgBouncerPath ?? "", [file], { ...userForPostgres(), stdio: "ignore" });
   t.after(() => pooler.kill("SIGKILL"));
   const url = `postgres://market@127.0.0.1:${port}/postgres`;
-  const engine = open(t, url);
+  const engine = openTestEngine(t, url);
   await until(() => engine.write(firstRecord, undefined).catch(() => false));
   await cluster.kill(cluster.server("b"));
 
@@ -49,6 +49,6 @@ test("behind PgBouncer, a write fails if its synchronous standby is dead, and th
     assert.rejects(engine.write({ ...firstRecord, sequence: 2 }, undefined), /does not confirm a write/),
     until(async () => (await cluster.query(primary, `SELECT pg_cancel_backend(pid) ${waiting}`)).length > 0),
   ]);
-  await assert.rejects(open(t, url, 1_000).read(), /did not answer/);
+  await assert.rejects(openTestEngine(t, url, 1_000).read(), /did not answer/);
   await until(async () => (await cluster.query(primary, `SELECT ${waiting}`)).length === 0);
 });

@@ -8,7 +8,7 @@
 import { connect } from "node:net";
 import type { Client } from "pg";
 import { type ConnectOptions, connectPostgres } from "./postgres-connect.ts";
-import { type PostgresEndpoint, PostgresError, postgresFailure } from "./postgres-error.ts";
+import { type PostgresEndpoint, PostgresError, toPostgresError } from "./postgres-error.ts";
 
 export interface PostgresOptions extends ConnectOptions {
   readonly endpoints: readonly PostgresEndpoint[];
@@ -34,10 +34,10 @@ export const standbyNamesSql = "pg_catalog.current_setting('synchronous_standby_
  * The SQLSTATE of a serialization failure, after which a statement is retried. It occurs on write conflicts if the
  * role's isolation level is stricter than READ COMMITTED.
  */
-const serializationFailure = "40001";
+const serializationFailureCode = "40001";
 const attemptsMax = 5;
 
-const minVersion = 120_000;
+const minServerVersion = 120_000;
 
 /** Reads and sets all relevant server settings in one round trip. `set_config` returns the new value. */
 const serverSettingsSql = `
@@ -56,7 +56,7 @@ interface ServerSettings {
 
 /** Returns why Bazaar must not use this server, or `undefined` if the server is suitable. */
 function serverProblem(found: ServerSettings, replicatedExternally: boolean): string | undefined {
-  if (found.version < minVersion) return "is older than version 12";
+  if (found.version < minServerVersion) return "is older than version 12";
   if (found.read_only)
     return "is a standby, or accepts no writes for another reason, such as default_transaction_read_only";
   if (replicatedExternally) return undefined;
@@ -73,7 +73,7 @@ export class PostgresSession {
   readonly #client: Client;
   readonly #timeoutMs: number;
   /** PostgreSQL's last warning during the current statement. */
-  #warning: string | undefined;
+  #lastWarning: string | undefined;
   #isOpen = true;
   /** Resolves when the server has received the request to cancel a statement, or cannot be reached. */
   #cancelling: Promise<void> | undefined;
@@ -84,7 +84,7 @@ export class PostgresSession {
     this.#timeoutMs = timeoutMs;
     client.on("notice", ({ code, message }) => {
       // Recognize warnings by their SQLSTATE class, 01, because the server may translate texts and severities.
-      if (code?.startsWith("01")) this.#warning = message;
+      if (code?.startsWith("01")) this.#lastWarning = message;
     });
     // The server may end an idle session, for example after idle_session_timeout. Mark it as closed, so that
     // `PostgresClient` replaces it.
@@ -124,17 +124,17 @@ export class PostgresSession {
    * have confirmed it. If it rejects, the caller must close the session.
    */
   async run<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
-    this.#warning = undefined;
+    this.#lastWarning = undefined;
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(this.#giveUp()), this.#timeoutMs);
+      timer = setTimeout(() => reject(this.#cancelTimedOutStatement()), this.#timeoutMs);
     });
     try {
       const rows = await Promise.race([this.#query<Row>(text, values), late]);
-      if (this.#warning === undefined) return rows;
-      throw new PostgresError(this.endpoint, `does not confirm a write: ${this.#warning}`);
+      if (this.#lastWarning === undefined) return rows;
+      throw new PostgresError(this.endpoint, `does not confirm a write: ${this.#lastWarning}`);
     } catch (error) {
-      throw postgresFailure(this.endpoint, error);
+      throw toPostgresError(this.endpoint, error);
     } finally {
       clearTimeout(timer);
     }
@@ -160,7 +160,8 @@ export class PostgresSession {
       try {
         return (await this.#client.query({ text, values: [...values] })).rows;
       } catch (error) {
-        if (left === 1 || (error as { readonly code?: string }).code !== serializationFailure) throw error;
+        if (left === 1 || (error as { readonly code?: string }).code !== serializationFailureCode)
+          throw error;
       }
     }
   }
@@ -170,7 +171,7 @@ export class PostgresSession {
    * enough: the server does not notice that while it waits for a standby, so with all standbys down, retries would use
    * up its connections.
    */
-  #giveUp(): PostgresError {
+  #cancelTimedOutStatement(): PostgresError {
     this.#cancelling = cancelStatement(this.endpoint, this.#client, this.#timeoutMs);
     const reason = `did not answer within ${this.#timeoutMs} ms; a write also waits for the synchronous standbys`;
     return new PostgresError(this.endpoint, reason);

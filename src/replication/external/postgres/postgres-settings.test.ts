@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "pg";
 import { logIndex } from "../../../lib/units.ts";
-import { firstChunk, firstRecord, open, until } from "../port/driver.test-support.ts";
+import { firstChunk, firstRecord, openTestEngine, until } from "../port/driver.test-support.ts";
 import { PostgresCluster, skipWithoutPostgres as skip } from "./postgres-cluster.test-support.ts";
 
-const settings = [
+const conflictingRoleSettings = [
   "client_min_messages = error",
   "synchronous_commit = off",
   "default_transaction_isolation = serializable",
@@ -27,14 +27,14 @@ test("the PostgreSQL driver works even if its database role has unusual default 
   await sql(`
     CREATE ROLE market LOGIN PASSWORD 'x'; GRANT CREATE ON DATABASE postgres TO market;
     CREATE SCHEMA other; GRANT USAGE ON SCHEMA other TO market;
-    ${settings.map((setting) => `ALTER ROLE market SET ${setting};`).join("")}`);
+    ${conflictingRoleSettings.map((setting) => `ALTER ROLE market SET ${setting};`).join("")}`);
   const url = `postgres://market:x@127.0.0.1:${server.port}/postgres`;
   const external = `${url}?replication=external`;
 
   await t.test(
     "binary and non-ASCII data is read back unchanged, despite the PostgreSQL role's encoding and escaping settings",
     async (t) => {
-      const engine = open(t, external);
+      const engine = openTestEngine(t, external);
       assert.ok(await engine.write(firstRecord, firstChunk));
       const [chunk] = await engine.chunks(logIndex(0), 1);
       assert.deepEqual([...(chunk?.payloads[0] ?? [])], [...(firstChunk.payloads[0] ?? [])]);
@@ -50,7 +50,7 @@ test("the PostgreSQL driver works even if its database role has unusual default 
       await rival.connect();
       t.after(() => rival.end());
       await rival.query("BEGIN; UPDATE bazaar.state SET sequence = 2");
-      const write = open(t, external).write({ ...firstRecord, sequence: 2 }, undefined);
+      const write = openTestEngine(t, external).write({ ...firstRecord, sequence: 2 }, undefined);
       await until(
         async () => (await count("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock'")) > 0,
       );
@@ -60,7 +60,10 @@ test("the PostgreSQL driver works even if its database role has unusual default 
   );
 
   await t.test("the driver reconnects after the server ends an idle session", async (t) => {
-    const engine = open(t, `${external}&application_name=idle&options=-c%20idle_session_timeout%3D500`);
+    const engine = openTestEngine(
+      t,
+      `${external}&application_name=idle&options=-c%20idle_session_timeout%3D500`,
+    );
     await engine.read();
     await until(
       async () => (await count("SELECT FROM pg_stat_activity WHERE application_name = 'idle'")) === 0,
@@ -86,7 +89,7 @@ test("the PostgreSQL driver works even if its database role has unusual default 
   await t.test(
     "a request fails if its wait for the standby is cancelled, even if the PostgreSQL role suppresses warnings",
     async (t) => {
-      const engine = open(t, url);
+      const engine = openTestEngine(t, url);
       for (const ask of [
         () => engine.write({ ...firstRecord, sequence: 3 }, undefined),
         () => engine.read(),
@@ -107,7 +110,7 @@ test("the PostgreSQL driver works even if its database role has unusual default 
   await t.test(
     "a write that is waiting for a standby fails if synchronous_standby_names is cleared meanwhile",
     async (t) => {
-      const write = open(t, url).write({ ...firstRecord, sequence: 4 }, undefined);
+      const write = openTestEngine(t, url).write({ ...firstRecord, sequence: 4 }, undefined);
       await Promise.all([
         assert.rejects(write, /has no synchronous standby/),
         until(async () => (await count(`SELECT ${waiting}`)) > 0).then(() => setStandbys("")),

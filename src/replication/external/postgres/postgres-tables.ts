@@ -14,7 +14,7 @@ export interface PostgresTables {
 
 const quoteIdentifier = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`;
 
-export function tablesIn(schema: string): PostgresTables {
+export function tableNamesInSchema(schema: string): PostgresTables {
   const table = (name: string): string => `${quoteIdentifier(schema)}.${name}`;
   return { state: table("state"), chunks: table("chunks"), texts: table("texts") };
 }
@@ -23,17 +23,17 @@ export function tablesIn(schema: string): PostgresTables {
  * An arbitrary id for the advisory lock that is held while creating the tables. Replicas start together, and `IF NOT
  * EXISTS` alone fails if two of them create the same table at once.
  */
-const creationLock = 4_122_409_853;
+const tableCreationLockId = 4_122_409_853;
 
 export async function createTables(session: PostgresSession, schema: string): Promise<void> {
-  const { state, chunks, texts } = tablesIn(schema);
+  const { state, chunks, texts } = tableNamesInSchema(schema);
   const [found] = await session.run<{ readonly schema: boolean; readonly tables: boolean }>(
     "SELECT to_regnamespace($1) IS NOT NULL AS schema, to_regclass($2) IS NOT NULL AS tables",
     [quoteIdentifier(schema), texts],
   );
   if (found?.tables) return;
   await session.run(`
-    SELECT pg_advisory_xact_lock(${creationLock}) FROM ${synchronousCommitSql};
+    SELECT pg_advisory_xact_lock(${tableCreationLockId}) FROM ${synchronousCommitSql};
     ${found?.schema ? "" : `CREATE SCHEMA IF NOT EXISTS ${quoteIdentifier(schema)};`}
     CREATE TABLE IF NOT EXISTS ${state} (id integer PRIMARY KEY CHECK (id = 1), sequence bigint NOT NULL, record text);
     INSERT INTO ${state} (id, sequence) VALUES (1, 0) ON CONFLICT DO NOTHING;

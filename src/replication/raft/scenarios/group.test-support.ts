@@ -18,10 +18,10 @@ import type { Entry, Message } from "../message.ts";
 import { createRaft, type Raft } from "../raft.ts";
 import { step } from "../step.ts";
 
-type Write = Effect & { readonly kind: "persist" | "reset" };
-type Fetch = Effect & { readonly kind: "fetch" };
+type WriteEffect = Effect & { readonly kind: "persist" | "reset" };
+type FetchEffect = Effect & { readonly kind: "fetch" };
 
-class Node {
+class SimulatedReplica {
   readonly id: ReplicaId;
   raft: Raft | undefined;
   incarnation = 0;
@@ -34,10 +34,10 @@ class Node {
   doubtful = false;
   recovering = false;
   stateMachineReady = true;
-  writes: Write[] = [];
+  writes: WriteEffect[] = [];
   /** While true, writes become durable only by the scenario's explicit `persist` command. */
   diskHangs = false;
-  fetches: Fetch[] = [];
+  fetches: FetchEffect[] = [];
 
   constructor(id: ReplicaId, members: Membership | undefined) {
     this.id = id;
@@ -46,7 +46,7 @@ class Node {
 }
 
 /** What a replica has lost when it restarts. */
-export interface Damage {
+export interface RestartDamage {
   /** How many entries are lost from the end of the log, as in a torn write. */
   readonly lost: number;
   /** `wiped`: the log, the term and the vote are lost. `stateless`: the state machine's state is lost. */
@@ -55,20 +55,20 @@ export interface Damage {
 }
 
 /** Selects messages by sender, receiver and kind; `undefined` matches any. */
-export interface Link {
+export interface MessageFilter {
   readonly from: number | undefined;
   readonly to: number | undefined;
   readonly kind: string | undefined;
 }
 
-export class Group {
-  readonly #nodes: readonly Node[];
+export class ScenarioGroup {
+  readonly #nodes: readonly SimulatedReplica[];
   readonly #tailBytes: number;
   readonly #leaseMs: number;
-  readonly #cut = new Set<string>();
-  #network: Message[] = [];
+  readonly #cutLinks = new Set<string>();
+  #queuedMessages: Message[] = [];
   #now = 0;
-  #output: string[] = [];
+  #traceLines: string[] = [];
 
   /** `size` is the number of members. `spare` is the number of extra replicas that run but are not members yet. */
   constructor(size: number, spare: number, tailBytes: number, leaseMs: number) {
@@ -76,14 +76,14 @@ export class Group {
     this.#leaseMs = leaseMs;
     const ids = Array.from({ length: size + spare }, (_, i) => replicaId(i + 1));
     const members = bootstrapMembership(ids.slice(0, size));
-    this.#nodes = ids.map((id) => new Node(id, id <= size ? members : undefined));
+    this.#nodes = ids.map((id) => new SimulatedReplica(id, id <= size ? members : undefined));
     for (const node of this.#nodes) this.#start(node);
   }
 
   /** Returns the trace lines that were printed since the last call. */
   takeOutput(): string[] {
-    const output = this.#output;
-    this.#output = [];
+    const output = this.#traceLines;
+    this.#traceLines = [];
     return output;
   }
 
@@ -95,7 +95,7 @@ export class Group {
 
   tick(ms: number, ids: readonly number[]): void {
     this.#now += ms;
-    for (const node of this.#running(ids)) this.#step(node, { kind: "tick" });
+    for (const node of this.#runningNodes(ids)) this.#step(node, { kind: "tick" });
   }
 
   propose(id: number, text: string, bytes: number): void {
@@ -104,7 +104,7 @@ export class Group {
     this.#step(this.#node(id), { kind: "propose", payload });
   }
 
-  change(id: number, change: MembershipChange): void {
+  changeMembership(id: number, change: MembershipChange): void {
     this.#step(this.#node(id), { kind: "change-membership", change });
   }
 
@@ -112,16 +112,16 @@ export class Group {
     this.#step(this.#node(id), { kind: "read", id: read });
   }
 
-  gone(id: number, peer: number): void {
+  reportPeerGone(id: number, peer: number): void {
     this.#step(this.#node(id), { kind: "peer-gone", peer: replicaId(peer) });
   }
 
   /** A client requests a new lease (`fresh`) from this node, or renews one. */
-  lease(id: number, holder: number, fresh: boolean): void {
+  requestLease(id: number, holder: number, fresh: boolean): void {
     this.#step(this.#node(id), { kind: "lease", holder, fresh });
   }
 
-  acknowledge(id: number, holder: number, through: number): void {
+  acknowledgeLease(id: number, holder: number, through: number): void {
     this.#step(this.#node(id), { kind: "lease-acknowledged", holder, through: logIndex(through) });
   }
 
@@ -132,7 +132,7 @@ export class Group {
   /** Compacts the log of the replica `id` up to `index`, as if its store had durably applied those entries. */
   compact(id: number, index: number): void {
     const node = this.#node(id);
-    const base = this.#baseAt(node, index);
+    const base = this.#entryIdAt(node, index);
     node.members = present(node.raft, "it runs").log.membersAt(base.index);
     node.entries = node.entries.slice(index - node.base.index);
     node.base = base;
@@ -146,18 +146,18 @@ export class Group {
   restore(id: number, source: number): void {
     const from = this.#node(source);
     const { delivered } = present(from.raft, "it runs");
-    this.#step(this.#node(id), { kind: "restored", base: this.#baseAt(from, delivered) });
+    this.#step(this.#node(id), { kind: "restored", base: this.#entryIdAt(from, delivered) });
   }
 
   /**
    * Delivers the queued messages that match `link`, but not the replies that they cause. Returns how many messages
    * matched.
    */
-  deliver(link: Link): number {
-    const messages = this.#take(link);
+  deliver(link: MessageFilter): number {
+    const messages = this.#takeMessages(link);
     for (const message of messages) {
       const node = this.#node(message.to);
-      if (node.raft === undefined) this.#say(`${message.to} is down: ${describeMessage(message)}`);
+      if (node.raft === undefined) this.#print(`${message.to} is down: ${describeMessage(message)}`);
       else this.#step(node, { kind: "message", message });
     }
     return messages.length;
@@ -175,20 +175,20 @@ export class Group {
   }
 
   /** Duplicate the waiting messages, as a network may. */
-  repeat(link: Link): void {
-    this.#network.push(...this.#network.filter((message) => matches(message, link)));
+  duplicateMessages(link: MessageFilter): void {
+    this.#queuedMessages.push(...this.#queuedMessages.filter((message) => matchesFilter(message, link)));
   }
 
-  drop(link: Link): void {
-    for (const message of this.#take(link)) this.#say(`lost: ${describeMessage(message)}`);
+  drop(link: MessageFilter): void {
+    for (const message of this.#takeMessages(link)) this.#print(`lost: ${describeMessage(message)}`);
   }
 
   cut(from: number, to: number): void {
-    this.#cut.add(`${from}->${to}`);
+    this.#cutLinks.add(`${from}->${to}`);
   }
 
   heal(): void {
-    this.#cut.clear();
+    this.#cutLinks.clear();
   }
 
   /** Make the oldest `count` writes of a node durable. */
@@ -208,11 +208,11 @@ export class Group {
     }
   }
 
-  hang(id: number, hangs: boolean): void {
+  setDiskHangs(id: number, hangs: boolean): void {
     this.#node(id).diskHangs = hangs;
   }
 
-  fetch(id: number): void {
+  completeFetches(id: number): void {
     const node = this.#node(id);
     for (const { peer, from } of node.fetches.splice(0)) {
       const at = from - node.base.index - 1;
@@ -228,7 +228,7 @@ export class Group {
     node.fetches = [];
   }
 
-  restart(id: number, { lost, wiped, stateless }: Damage): void {
+  restart(id: number, { lost, wiped, stateless }: RestartDamage): void {
     const node = this.#node(id);
     if (wiped) {
       node.base = zeroBase;
@@ -253,14 +253,14 @@ export class Group {
     for (let turns = 0; ; turns++) {
       assert(turns < 1_000, "it comes to rest");
       let moved = 0;
-      for (const node of this.#running(ids)) {
+      for (const node of this.#runningNodes(ids)) {
         const writes = node.diskHangs ? 0 : node.writes.length;
         moved += writes + node.fetches.length;
         this.persist(node.id, writes);
-        this.fetch(node.id);
+        this.completeFetches(node.id);
       }
-      for (const node of this.#running(ids)) {
-        for (const peer of this.#running(ids)) {
+      for (const node of this.#runningNodes(ids)) {
+        for (const peer of this.#runningNodes(ids)) {
           moved += this.deliver({ from: node.id, to: peer.id, kind: undefined });
         }
       }
@@ -268,10 +268,10 @@ export class Group {
     }
   }
 
-  status(): void {
+  printStatus(): void {
     for (const { id, raft, doubtful, recovering, incarnation } of this.#nodes) {
       if (raft === undefined) {
-        this.#say(`${id} is down`);
+        this.#print(`${id} is down`);
         continue;
       }
       const { role, log, commit, durable, delivered, stateMachineReady } = raft;
@@ -279,33 +279,33 @@ export class Group {
       for (let i = log.base.index + 1; i <= log.lastIndex; i++) terms.push(log.termAt(logIndex(i)) ?? -1);
       const marks = `${doubtful ? ", doubtful" : ""}${recovering ? ", recovering" : ""}${stateMachineReady ? "" : ", stateless"}`;
       const indexes = `durable ${durable}, commit ${commit}, delivered ${delivered}`;
-      this.#say(
+      this.#print(
         `${id}.${incarnation} ${role} of term ${raft.term}${marks}, log [${terms.join(" ")}], ${indexes}`,
       );
     }
   }
 
   /** Prints the replication progress that the leader `id` has recorded for each follower. */
-  progress(id: number): void {
+  printProgress(id: number): void {
     for (const [peer, progress] of present(this.#node(id).raft?.leaderState, "it leads").progress) {
       const { mode, match, next, inFlight, inFlightBytes } = progress;
-      this.#say(
+      this.#print(
         `${peer} ${mode} match=${match} next=${next} in flight: ${inFlight.length}, ${inFlightBytes} bytes`,
       );
     }
   }
 
   /** Prints the membership according to each running replica's log. */
-  members(): void {
+  printMembers(): void {
     for (const { id, raft } of this.#nodes)
-      if (raft !== undefined) this.#say(`${id} members ${describeMembers(raft.log.members)}`);
+      if (raft !== undefined) this.#print(`${id} members ${describeMembers(raft.log.members)}`);
   }
 
-  queue(): void {
-    for (const message of this.#network) this.#say(describeMessage(message));
+  printQueuedMessages(): void {
+    for (const message of this.#queuedMessages) this.#print(describeMessage(message));
   }
 
-  #start(node: Node): void {
+  #start(node: SimulatedReplica): void {
     const runs: TermRun[] = [];
     const memberships: MembershipRun[] = [];
     if (node.members !== undefined) memberships.push({ from: node.base.index, members: node.members });
@@ -330,32 +330,32 @@ export class Group {
     node.raft = createRaft(config, restored, this.#now);
   }
 
-  #baseAt(node: Node, index: number): LogBase {
+  #entryIdAt(node: SimulatedReplica, index: number): LogBase {
     const of = present(node.raft, "it runs").log.termAt(logIndex(index));
     return { index: logIndex(index), term: present(of, `the term of ${index}`) };
   }
 
-  #node(id: number): Node {
+  #node(id: number): SimulatedReplica {
     return present(this.#nodes[id - 1], `node ${id}`);
   }
 
-  #running(ids: readonly number[]): readonly Node[] {
+  #runningNodes(ids: readonly number[]): readonly SimulatedReplica[] {
     return this.#nodes.filter(({ id, raft }) => raft !== undefined && (ids.length === 0 || ids.includes(id)));
   }
 
-  #take(link: Link): Message[] {
-    const taken = this.#network.filter((message) => matches(message, link));
-    this.#network = this.#network.filter((message) => !matches(message, link));
+  #takeMessages(link: MessageFilter): Message[] {
+    const taken = this.#queuedMessages.filter((message) => matchesFilter(message, link));
+    this.#queuedMessages = this.#queuedMessages.filter((message) => !matchesFilter(message, link));
     return taken;
   }
 
-  #step(node: Node, input: Input): void {
+  #step(node: SimulatedReplica, input: Input): void {
     const raft = present(node.raft, `node ${node.id} runs`);
     if (input.kind === "restored") node.stateMachineReady = true;
-    if (input.kind !== "tick") this.#say(`${node.id} <- ${describeInput(input)}`);
+    if (input.kind !== "tick") this.#print(`${node.id} <- ${describeInput(input)}`);
     for (const effect of step(raft, this.#now, input)) {
       if (effect.kind === "send") this.#send(effect.message);
-      else this.#say(`  ${node.id} ${describeEffect(effect, raft)}`);
+      else this.#print(`  ${node.id} ${describeEffect(effect, raft)}`);
       if (effect.kind === "persist" || effect.kind === "reset") node.writes.push(effect);
       if (effect.kind === "fetch") node.fetches.push(effect);
       if (effect.kind === "doubt-cleared") node.doubtful = false;
@@ -365,15 +365,15 @@ export class Group {
   }
 
   #send(message: Message): void {
-    if (!this.#cut.has(`${message.from}->${message.to}`)) this.#network.push(message);
+    if (!this.#cutLinks.has(`${message.from}->${message.to}`)) this.#queuedMessages.push(message);
   }
 
-  #say(line: string): void {
-    this.#output.push(line);
+  #print(line: string): void {
+    this.#traceLines.push(line);
   }
 }
 
-function matches(message: Message, { from, to, kind }: Link): boolean {
+function matchesFilter(message: Message, { from, to, kind }: MessageFilter): boolean {
   return (
     (from === undefined || message.from === from) &&
     (to === undefined || message.to === to) &&

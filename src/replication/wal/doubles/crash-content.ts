@@ -8,25 +8,25 @@ import type { Random } from "../../../lib/random.ts";
 const sectorBytes = 512;
 /** After a sync, the buffer of old sector contents is kept for reuse up to this size. A larger one is freed. */
 const undoBufferBytesMax = 16 * 1024;
-/** A special offset in `#unsynced`, which means that the sector's old content is all zeros. */
-const allZeros = -1;
+/** A special offset in `#unsyncedSectors`, which means that the sector's old content is all zeros. */
+const allZerosOffset = -1;
 
 export class CrashContent {
   #bytes = new Uint8Array(0);
   #length = 0;
-  /** Maps each sector written since the last sync to the offset in `#before` of its old content. */
-  readonly #unsynced = new Map<number, number>();
+  /** Maps each sector written since the last sync to the offset in `#undoBuffer` of its old content. */
+  readonly #unsyncedSectors = new Map<number, number>();
   /**
    * The old contents of all unsynced sectors. They share one buffer, because allocating one per sector would dominate
    * the cost of a write.
    */
-  #before = new Uint8Array(4 * sectorBytes);
-  #beforeLength = 0;
+  #undoBuffer = new Uint8Array(4 * sectorBytes);
+  #undoBufferLength = 0;
   /**
    * The old on-disk contents of sectors whose sync failed. The page cache now considers those sectors clean, so they
    * reach the disk only if they are written again.
    */
-  readonly #forgotten = new Map<number, Uint8Array>();
+  readonly #sectorsOfFailedSync = new Map<number, Uint8Array>();
   #syncedLength = 0;
 
   get length(): number {
@@ -51,8 +51,8 @@ export class CrashContent {
     const known = Math.ceil(this.#length / sectorBytes);
     if (end > this.#bytes.length) this.#grow(end);
     for (let sector = Math.floor(position / sectorBytes); sector * sectorBytes < end; sector++) {
-      if (this.#unsynced.has(sector)) continue;
-      this.#unsynced.set(sector, sector < known ? this.#keep(sector) : allZeros);
+      if (this.#unsyncedSectors.has(sector)) continue;
+      this.#unsyncedSectors.set(sector, sector < known ? this.#saveOldSector(sector) : allZerosOffset);
     }
     this.#bytes.set(bytes, position);
     if (end > this.#length) this.#length = end;
@@ -66,31 +66,34 @@ export class CrashContent {
     this.#bytes = grown;
   }
 
-  /** Saves the on-disk content of a sector that is about to be overwritten. Returns its offset in `#before`. */
-  #keep(sector: number): number {
-    const at = this.#beforeLength;
-    this.#beforeLength += sectorBytes;
-    if (this.#beforeLength > this.#before.length) {
-      const grown = new Uint8Array(this.#before.length * 2);
-      grown.set(this.#before);
-      this.#before = grown;
+  /** Saves the on-disk content of a sector that is about to be overwritten. Returns its offset in `#undoBuffer`. */
+  #saveOldSector(sector: number): number {
+    const at = this.#undoBufferLength;
+    this.#undoBufferLength += sectorBytes;
+    if (this.#undoBufferLength > this.#undoBuffer.length) {
+      const grown = new Uint8Array(this.#undoBuffer.length * 2);
+      grown.set(this.#undoBuffer);
+      this.#undoBuffer = grown;
     }
-    const forgotten = this.#forgotten.size === 0 ? undefined : this.#forgotten.get(sector);
+    const forgotten =
+      this.#sectorsOfFailedSync.size === 0 ? undefined : this.#sectorsOfFailedSync.get(sector);
     const from = sector * sectorBytes;
-    this.#before.set(forgotten ?? this.#bytes.subarray(from, from + sectorBytes), at);
-    if (forgotten !== undefined) this.#forgotten.delete(sector);
+    this.#undoBuffer.set(forgotten ?? this.#bytes.subarray(from, from + sectorBytes), at);
+    if (forgotten !== undefined) this.#sectorsOfFailedSync.delete(sector);
     return at;
   }
 
-  /** Returns the old content of a sector, which `#keep` saved at the offset `at`. */
-  #kept(at: number): Uint8Array {
-    return at === allZeros ? new Uint8Array(sectorBytes) : this.#before.subarray(at, at + sectorBytes);
+  /** Returns the old content of a sector, which `#saveOldSector` saved at the offset `at`. */
+  #savedSectorAt(at: number): Uint8Array {
+    return at === allZerosOffset
+      ? new Uint8Array(sectorBytes)
+      : this.#undoBuffer.subarray(at, at + sectorBytes);
   }
 
   #markSynced(): void {
-    if (this.#unsynced.size > 0) this.#unsynced.clear();
-    this.#beforeLength = 0;
-    if (this.#before.length > undoBufferBytesMax) this.#before = new Uint8Array(undoBufferBytesMax);
+    if (this.#unsyncedSectors.size > 0) this.#unsyncedSectors.clear();
+    this.#undoBufferLength = 0;
+    if (this.#undoBuffer.length > undoBufferBytesMax) this.#undoBuffer = new Uint8Array(undoBufferBytesMax);
   }
 
   sync(): void {
@@ -99,8 +102,9 @@ export class CrashContent {
   }
 
   /** Simulates a failed sync: the page cache now considers the unsynced sectors clean, so no later sync writes them. */
-  forget(): void {
-    for (const [sector, at] of this.#unsynced) this.#forgotten.set(sector, this.#kept(at).slice());
+  failSync(): void {
+    for (const [sector, at] of this.#unsyncedSectors)
+      this.#sectorsOfFailedSync.set(sector, this.#savedSectorAt(at).slice());
     this.#markSynced();
   }
 
@@ -108,31 +112,31 @@ export class CrashContent {
   isSynced(from: number, to: number): boolean {
     if (to > this.#syncedLength) return false;
     for (let sector = Math.floor(from / sectorBytes); sector * sectorBytes < to; sector++) {
-      if (this.#unsynced.has(sector) || this.#forgotten.has(sector)) return false;
+      if (this.#unsyncedSectors.has(sector) || this.#sectorsOfFailedSync.has(sector)) return false;
     }
     return true;
   }
 
   losePower(random: Random): void {
-    for (const [sector, at] of this.#unsynced) {
-      if (random() >= 0.5) this.#bytes.set(this.#kept(at), sector * sectorBytes);
+    for (const [sector, at] of this.#unsyncedSectors) {
+      if (random() >= 0.5) this.#bytes.set(this.#savedSectorAt(at), sector * sectorBytes);
     }
-    for (const [sector, old] of this.#forgotten) {
+    for (const [sector, old] of this.#sectorsOfFailedSync) {
       if (random() >= 0.5) this.#bytes.set(old, sector * sectorBytes);
     }
     if (random() < 0.5) this.#length = this.#syncedLength;
-    this.#settle();
+    this.#makeAllDurable();
   }
 
   /** Truncates the file to `length`, and treats the remaining bytes as synced. */
   truncate(length: number): void {
     this.#length = Math.min(this.#length, length);
-    this.#settle();
+    this.#makeAllDurable();
   }
 
-  #settle(): void {
+  #makeAllDurable(): void {
     this.#bytes.fill(0, this.#length);
-    this.#forgotten.clear();
+    this.#sectorsOfFailedSync.clear();
     this.sync();
   }
 }

@@ -30,14 +30,14 @@ const systemError = (code: string, message: string): Error =>
 export class CrashFiles implements WalFiles {
   readonly #random: Random;
   readonly #scheduleCall: CallScheduler;
-  readonly #names = new Map<string, CrashContent>();
-  #unsynced: NameChange[] = [];
+  readonly #contentsByPath = new Map<string, CrashContent>();
+  #unsyncedNameChanges: NameChange[] = [];
   /** Increases with each simulated crash. Calls that were made before the last crash never settle. */
   #incarnation = 1;
   /** The file operations that were requested since the last crash, but have not been performed yet. */
-  readonly #underWay = new Set<() => unknown>();
-  #callsLeft = Number.POSITIVE_INFINITY;
-  #died: () => void = () => {};
+  readonly #pendingOperations = new Set<() => unknown>();
+  #callsUntilCrash = Number.POSITIVE_INFINITY;
+  #onCrash: () => void = () => {};
 
   /** The disk's size in bytes. A write fails with ENOSPC if the files would exceed it. */
   capacity = Number.POSITIVE_INFINITY;
@@ -62,9 +62,9 @@ export class CrashFiles implements WalFiles {
 
   /** Crashes the simulated process after `calls` more file operations. Resolves when it has crashed. */
   dieAfter(calls: number): Promise<void> {
-    this.#callsLeft = calls;
+    this.#callsUntilCrash = calls;
     return new Promise((resolve) => {
-      this.#died = resolve;
+      this.#onCrash = resolve;
     });
   }
 
@@ -73,29 +73,29 @@ export class CrashFiles implements WalFiles {
    * performed or dropped.
    */
   die(): void {
-    for (const act of this.#underWay) if (this.#random() < 0.5) runIgnoringErrors(act);
-    this.#underWay.clear();
+    for (const act of this.#pendingOperations) if (this.#random() < 0.5) runIgnoringErrors(act);
+    this.#pendingOperations.clear();
     this.#incarnation++;
-    this.#callsLeft = Number.POSITIVE_INFINITY;
-    this.#died();
+    this.#callsUntilCrash = Number.POSITIVE_INFINITY;
+    this.#onCrash();
   }
 
   /** Simulates a power failure: the process crashes, and unsynced data is lost at random. */
   losePower(): void {
     this.die();
-    const kept = Math.floor(this.#random() * (this.#unsynced.length + 1));
-    for (const change of this.#unsynced.slice(kept).reverse()) change.undo();
-    this.#unsynced = [];
-    for (const content of this.#names.values()) content.losePower(this.#random);
+    const kept = Math.floor(this.#random() * (this.#unsyncedNameChanges.length + 1));
+    for (const change of this.#unsyncedNameChanges.slice(kept).reverse()) change.undo();
+    this.#unsyncedNameChanges = [];
+    for (const content of this.#contentsByPath.values()) content.losePower(this.#random);
   }
 
   /** The paths of all files, in no particular order. */
   get paths(): string[] {
-    return [...this.#names.keys()];
+    return [...this.#contentsByPath.keys()];
   }
 
   #content(path: string): CrashContent {
-    const content = this.#names.get(path);
+    const content = this.#contentsByPath.get(path);
     if (content === undefined) throw systemError("ENOENT", `there is no file ${path}`);
     return content;
   }
@@ -119,30 +119,32 @@ export class CrashFiles implements WalFiles {
   wipe(path: string): void {
     const isBelow = (name: string): boolean => name === path || name.startsWith(`${path}/`);
     // Drop the pending undo records under this path, so that a power failure cannot bring the deleted files back.
-    this.#unsynced = this.#unsynced.filter(({ directory }) => directory !== path && !isBelow(directory));
-    for (const name of this.#names.keys()) if (isBelow(name)) this.#names.delete(name);
+    this.#unsyncedNameChanges = this.#unsyncedNameChanges.filter(
+      ({ directory }) => directory !== path && !isBelow(directory),
+    );
+    for (const name of this.#contentsByPath.keys()) if (isBelow(name)) this.#contentsByPath.delete(name);
   }
 
   get usedBytes(): number {
     let bytes = 0;
-    for (const content of this.#names.values()) bytes += content.length;
+    for (const content of this.#contentsByPath.values()) bytes += content.length;
     return bytes;
   }
 
   /** A copy of the bytes of every file. */
   image(): Map<string, Uint8Array> {
-    return new Map([...this.#names].map(([path, content]) => [path, content.bytes.slice()]));
+    return new Map([...this.#contentsByPath].map(([path, content]) => [path, content.bytes.slice()]));
   }
 
   /** Replace all files by those of an `image`, fully synced. */
   restore(image: ReadonlyMap<string, Uint8Array>): void {
-    this.#names.clear();
-    this.#unsynced = [];
+    this.#contentsByPath.clear();
+    this.#unsyncedNameChanges = [];
     for (const [path, bytes] of image) {
       const content = new CrashContent();
       content.write(bytes, 0);
       content.sync();
-      this.#names.set(path, content);
+      this.#contentsByPath.set(path, content);
     }
   }
 
@@ -150,21 +152,26 @@ export class CrashFiles implements WalFiles {
    * Schedules a file operation, and returns the promise of its result. If the simulated process crashes first, the
    * promise never settles, whether or not the operation was performed. For a sync, `content` is the file being synced.
    */
-  #call<T>(incarnation: number, operation: Operation, act: () => T, content?: CrashContent): Promise<T> {
+  #scheduleOperation<T>(
+    incarnation: number,
+    operation: Operation,
+    act: () => T,
+    content?: CrashContent,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       if (incarnation !== this.#incarnation || this.off) return;
-      this.#underWay.add(act);
-      if (this.#callsLeft-- <= 0) {
+      this.#pendingOperations.add(act);
+      if (this.#callsUntilCrash-- <= 0) {
         this.die();
         return;
       }
       this.#scheduleCall(operation, () => {
         if (incarnation !== this.#incarnation) return;
-        this.#underWay.delete(act);
+        this.#pendingOperations.delete(act);
         const error = this.fault(operation);
         if (incarnation !== this.#incarnation) return;
         if (error !== undefined) {
-          if (this.failedSyncForgets) content?.forget();
+          if (this.failedSyncForgets) content?.failSync();
           reject(error);
           return;
         }
@@ -177,43 +184,43 @@ export class CrashFiles implements WalFiles {
     });
   }
 
-  #change(path: string, content: CrashContent | undefined): NameChange {
-    const before = this.#names.get(path);
-    if (content === undefined) this.#names.delete(path);
-    else this.#names.set(path, content);
+  #setPathContent(path: string, content: CrashContent | undefined): NameChange {
+    const before = this.#contentsByPath.get(path);
+    if (content === undefined) this.#contentsByPath.delete(path);
+    else this.#contentsByPath.set(path, content);
     return {
       directory: dirname(path),
       undo: () => {
-        if (before === undefined) this.#names.delete(path);
-        else this.#names.set(path, before);
+        if (before === undefined) this.#contentsByPath.delete(path);
+        else this.#contentsByPath.set(path, before);
       },
     };
   }
 
   makeDirectory(_path: string): Promise<void> {
-    return this.#call(this.#incarnation, "makeDirectory", () => {});
+    return this.#scheduleOperation(this.#incarnation, "makeDirectory", () => {});
   }
 
   list(path: string): Promise<readonly string[]> {
-    return this.#call(this.#incarnation, "list", () => {
-      const below = [...this.#names.keys()].filter((name) => name.startsWith(`${path}/`));
+    return this.#scheduleOperation(this.#incarnation, "list", () => {
+      const below = [...this.#contentsByPath.keys()].filter((name) => name.startsWith(`${path}/`));
       return [...new Set(below.map((name) => name.slice(path.length + 1).split("/", 1)[0] ?? ""))];
     });
   }
 
   open(path: string, how: "existing" | "new"): Promise<WalFile> {
     const incarnation = this.#incarnation;
-    return this.#call(incarnation, "open", () => {
-      const there = this.#names.get(path);
+    return this.#scheduleOperation(incarnation, "open", () => {
+      const there = this.#contentsByPath.get(path);
       if (there !== undefined && how === "new") throw systemError("EEXIST", `${path} exists`);
       if (there === undefined && how === "existing") throw systemError("ENOENT", `${path} does not exist`);
       const content = there ?? new CrashContent();
-      if (there === undefined) this.#unsynced.push(this.#change(path, content));
-      return this.#file(incarnation, content);
+      if (there === undefined) this.#unsyncedNameChanges.push(this.#setPathContent(path, content));
+      return this.#createFileHandle(incarnation, content);
     });
   }
 
-  #file(incarnation: number, content: CrashContent): WalFile {
+  #createFileHandle(incarnation: number, content: CrashContent): WalFile {
     const write = (bytes: Uint8Array, position: number): void => {
       const more = position + bytes.length - content.length;
       if (more > 0 && this.capacity !== Number.POSITIVE_INFINITY && this.usedBytes + more > this.capacity) {
@@ -222,9 +229,9 @@ export class CrashFiles implements WalFiles {
       content.write(bytes, position);
     };
     const pwrite: WalFile["pwrite"] = (bytes, position) =>
-      this.#call(incarnation, "pwrite", () => write(bytes, position));
+      this.#scheduleOperation(incarnation, "pwrite", () => write(bytes, position));
     const fdatasync = (): Promise<void> =>
-      this.#call(incarnation, "fdatasync", () => content.sync(), content);
+      this.#scheduleOperation(incarnation, "fdatasync", () => content.sync(), content);
     return {
       pwrite,
       fdatasync,
@@ -233,23 +240,26 @@ export class CrashFiles implements WalFiles {
         await pwrite(bytes, position);
         await fdatasync();
       },
-      pread: (into, position) => this.#call(incarnation, "pread", () => content.read(into, position)),
-      size: () => this.#call(incarnation, "size", () => content.length),
-      fsync: () => this.#call(incarnation, "fsync", () => content.sync(), content),
-      close: () => this.#call(incarnation, "close", () => {}),
+      pread: (into, position) =>
+        this.#scheduleOperation(incarnation, "pread", () => content.read(into, position)),
+      size: () => this.#scheduleOperation(incarnation, "size", () => content.length),
+      fsync: () => this.#scheduleOperation(incarnation, "fsync", () => content.sync(), content),
+      close: () => this.#scheduleOperation(incarnation, "close", () => {}),
     };
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.#call(this.#incarnation, "rename", () => {
-      const moved = [...this.#names].filter(([name]) => name === from || name.startsWith(`${from}/`));
+    return this.#scheduleOperation(this.#incarnation, "rename", () => {
+      const moved = [...this.#contentsByPath].filter(
+        ([name]) => name === from || name.startsWith(`${from}/`),
+      );
       const parts = moved.flatMap(([name, content]) => [
-        this.#change(name, undefined),
-        this.#change(to + name.slice(from.length), content),
+        this.#setPathContent(name, undefined),
+        this.#setPathContent(to + name.slice(from.length), content),
       ]);
       // A simplification: renaming a directory makes earlier changes inside it permanent.
-      this.#unsynced = this.#unsynced.filter((change) => change.directory !== from);
-      this.#unsynced.push({
+      this.#unsyncedNameChanges = this.#unsyncedNameChanges.filter((change) => change.directory !== from);
+      this.#unsyncedNameChanges.push({
         directory: dirname(to),
         undo: () => {
           for (const part of parts.reverse()) part.undo();
@@ -259,19 +269,19 @@ export class CrashFiles implements WalFiles {
   }
 
   remove(path: string): Promise<void> {
-    return this.#call(this.#incarnation, "remove", () => {
-      this.#unsynced.push(this.#change(path, undefined));
+    return this.#scheduleOperation(this.#incarnation, "remove", () => {
+      this.#unsyncedNameChanges.push(this.#setPathContent(path, undefined));
     });
   }
 
   syncDirectory(path: string): Promise<void> {
-    return this.#call(this.#incarnation, "syncDirectory", () => {
-      this.#unsynced = this.#unsynced.filter((change) => change.directory !== path);
+    return this.#scheduleOperation(this.#incarnation, "syncDirectory", () => {
+      this.#unsyncedNameChanges = this.#unsyncedNameChanges.filter((change) => change.directory !== path);
     });
   }
 
   freeBytes(): Promise<number> {
-    return this.#call(this.#incarnation, "freeBytes", () =>
+    return this.#scheduleOperation(this.#incarnation, "freeBytes", () =>
       this.reportsFreeBytes ? Math.max(0, this.capacity - this.usedBytes) : Number.POSITIVE_INFINITY,
     );
   }

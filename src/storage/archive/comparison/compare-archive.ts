@@ -4,29 +4,29 @@
  * Recording the findings is left to the caller.
  */
 import { restoredAtMs } from "../../backup/restored-state.ts";
-import { lastArchivedIndex, takeInventory } from "../maintenance/inventory.ts";
-import { type MarketObjects, type Objects, objectsInFolder } from "../objects/objects.ts";
+import { lastArchivedIndex, listArchiveInventory } from "../maintenance/inventory.ts";
+import { type MarketObjects, type ObjectStorage, objectsInFolder } from "../objects/objects.ts";
 import { maxPerKey } from "../restore/branches.ts";
 import { readCurrentMetadata } from "../restore/find-market.ts";
-import { type MarketFolder, marketFolders } from "../restore/market-summary.ts";
+import { listMarketFolders, type MarketFolder } from "../restore/market-summary.ts";
 import { readAcceptedLosses } from "../shipping/accepted.ts";
-import { readFork } from "../shipping/fork-note.ts";
+import { readForkNote } from "../shipping/fork-note.ts";
 import {
   clearVerdict,
   compareForNewMarket,
   compareOtherFolder,
   compareOwnFolder,
-  compareReplicas,
+  compareReplicaLogs,
+  type FolderVerdict,
   type LocalData,
   uncheckedVerdict,
-  type Verdict,
 } from "./compare-folder.ts";
 import { listArchiveEnd } from "./compare-log.ts";
 import { type ComparedLocation, legacyOverrideTimeMs, readFolderNote } from "./comparison-notes.ts";
-import { ignoredThrough } from "./ignored.ts";
+import { lastIgnoredIndex } from "./ignored.ts";
 
-export interface Comparison {
-  readonly storage: Objects;
+export interface ComparisonContext {
+  readonly storage: ObjectStorage;
   readonly location: string;
   readonly notes: MarketObjects;
   /** The values of the flag `--ignore-archived`: the archived markets whose sales the operator accepts losing. */
@@ -37,10 +37,10 @@ export interface Comparison {
   readonly data: LocalData | undefined;
 }
 
-export interface Finding extends ComparedLocation {
+export interface ComparisonFinding extends ComparedLocation {
   /** What was examined: the archive's list of folders, the market's own folder, or another market's folder. */
   readonly of: "archive" | "own" | "other";
-  readonly verdict: Verdict;
+  readonly verdict: FolderVerdict;
   /**
    * The log index up to which the archive folder was compared. Absent if the comparison found nothing new to record.
    */
@@ -54,21 +54,21 @@ export interface Finding extends ComparedLocation {
   readonly isForked?: boolean;
 }
 
-type Outcome = Omit<Finding, keyof ComparedLocation | "of">;
+type Outcome = Omit<ComparisonFinding, keyof ComparedLocation | "of">;
 
-const failedOutcome = (error: unknown): Outcome => ({ verdict: uncheckedVerdict(error) });
+const uncheckedOutcome = (error: unknown): Outcome => ({ verdict: uncheckedVerdict(error) });
 
-export const ownFolder = ({ storage, location }: Comparison, id: string): MarketFolder => ({
+export const ownArchiveFolder = ({ storage, location }: ComparisonContext, id: string): MarketFolder => ({
   id,
   location: `${location.replace(/\/+$/, "")}/${id}`,
   objects: objectsInFolder(storage, `${id}/`),
 });
 
 /** Compares the local data with the archive. Rejects only if the local data cannot be read. */
-export async function compareArchive(comparison: Comparison): Promise<readonly Finding[]> {
+export async function compareArchive(comparison: ComparisonContext): Promise<readonly ComparisonFinding[]> {
   const { data } = comparison;
   if (data === undefined) return await examineOtherFolders(comparison, undefined);
-  const own = ownFolder(comparison, data.origin.cluster);
+  const own = ownArchiveFolder(comparison, data.origin.cluster);
   const [outcome, others] = await Promise.all([
     examineOwnFolder(comparison, own, data),
     examineOtherFolders(comparison, own),
@@ -79,20 +79,20 @@ export async function compareArchive(comparison: Comparison): Promise<readonly F
 }
 
 async function examineOwnFolder(
-  { location, notes, ignored }: Comparison,
+  { location, notes, ignored }: ComparisonContext,
   folder: MarketFolder,
   data: LocalData,
 ): Promise<Outcome> {
   if (data.replicas.length === 0) return { verdict: clearVerdict };
   // The archive is read before the log, because other hosts may append to both meanwhile.
-  const listed = await listArchiveEnd(folder.objects, data.recentIndex).catch(failedOutcome);
+  const listed = await listArchiveEnd(folder.objects, data.recentIndex).catch(uncheckedOutcome);
   if ("verdict" in listed) return listed;
   const end = lastArchivedIndex(listed);
-  const found = end === 0 ? "contained" : await compareReplicas(listed, data);
+  const found = end === 0 ? "contained" : await compareReplicaLogs(listed, data);
   if (found === "contained") return { verdict: clearVerdict, isForked: false };
   // `--ignore-archived` must name exactly the archive's last index. Otherwise a flag that was left in a service file
   // could hide a later loss of data.
-  if (ignored.includes(`${folder.id}@${end}`) || (await readFork(notes, location)) === end)
+  if (ignored.includes(`${folder.id}@${end}`) || (await readForkNote(notes, location)) === end)
     return { verdict: clearVerdict, isForked: true, end };
   if (found === "unknown" && (await readFolderNote(notes, folder)).clearThrough === end)
     return { verdict: clearVerdict };
@@ -101,13 +101,13 @@ async function examineOwnFolder(
 
 /** Examines the folders of other markets. The first finding in the result concerns the archive as a whole. */
 async function examineOtherFolders(
-  comparison: Comparison,
+  comparison: ComparisonContext,
   own: MarketFolder | undefined,
-): Promise<readonly Finding[]> {
+): Promise<readonly ComparisonFinding[]> {
   const { storage, location, notes, data } = comparison;
   const whole = { id: "archive", location, of: "archive" } as const;
   try {
-    const folders = (await marketFolders(storage, location)).filter(
+    const folders = (await listMarketFolders(storage, location)).filter(
       (each) => each.location !== own?.location,
     );
     const accepted = maxPerKey([
@@ -115,15 +115,15 @@ async function examineOtherFolders(
       own && folders.length > 0 ? await readAcceptedLosses(own.objects).catch(() => ({})) : {},
       ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
     ]);
-    const findings = folders.map(async (folder): Promise<Finding> => {
+    const findings = folders.map(async (folder): Promise<ComparisonFinding> => {
       const outcome = await examineOtherFolder(comparison, folder, accepted[folder.id] ?? 0).catch(
-        failedOutcome,
+        uncheckedOutcome,
       );
       return { ...folder, of: "other", ...outcome };
     });
     return [{ ...whole, verdict: clearVerdict }, ...(await Promise.all(findings))];
   } catch (error) {
-    return [{ ...whole, ...failedOutcome(error) }];
+    return [{ ...whole, ...uncheckedOutcome(error) }];
   }
 }
 
@@ -132,13 +132,13 @@ async function examineOtherFolders(
  * operator has already accepted losing them.
  */
 async function examineOtherFolder(
-  comparison: Comparison,
+  comparison: ComparisonContext,
   folder: MarketFolder,
   noted: number,
 ): Promise<Outcome> {
   const { notes, ignored, name, data } = comparison;
   const { id, objects } = folder;
-  const exempt = ignoredThrough(ignored, id);
+  const exempt = lastIgnoredIndex(ignored, id);
   const known = Math.max(noted, (await readFolderNote(notes, folder)).clearThrough);
   if (exempt === Number.POSITIVE_INFINITY) {
     // Record the folder's last log index, so that its sales up to that index stay ignored after the operator removes
@@ -153,7 +153,7 @@ async function examineOtherFolder(
   if (end <= known) return { verdict: clearVerdict };
   const accepted = Math.max(
     Math.min(exempt, end),
-    known === 0 ? await acceptedByOlderVersion(comparison, folder) : 0,
+    known === 0 ? await legacyAcceptedLossIndex(comparison, folder) : 0,
   );
   const outcome = { end, ...(accepted > noted && { accepted }) };
   if (end <= accepted) return { ...outcome, verdict: clearVerdict };
@@ -167,14 +167,14 @@ async function examineOtherFolder(
  * Returns the log index up to which the operator accepted losing this folder's sales, in a version before 0.5. Those
  * versions recorded only the time at which the operator restored or created the local market.
  */
-async function acceptedByOlderVersion(
-  { notes, data }: Comparison,
+async function legacyAcceptedLossIndex(
+  { notes, data }: ComparisonContext,
   { id, objects }: MarketFolder,
 ): Promise<number> {
   const restoration = data?.origin.restorations.findLast(({ accepted }) => accepted === undefined);
   const chosenMs = restoration ? restoredAtMs(restoration) : await legacyOverrideTimeMs(notes, id);
   if (chosenMs === 0) return 0;
-  const { copies, segments } = await takeInventory(objects);
+  const { copies, segments } = await listArchiveInventory(objects);
   const isEarlier = ({ atMs }: { readonly atMs: number }): boolean => atMs <= chosenMs;
   return Math.max(copies.findLast(isEarlier)?.index ?? 0, segments.findLast(isEarlier)?.last ?? 0);
 }

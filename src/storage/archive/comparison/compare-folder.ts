@@ -3,26 +3,26 @@
  * only lists object keys and reads one log entry. It replays the folder's log only if that is inconclusive.
  */
 
-import type { Origin } from "../../backup/metadata.ts";
+import type { MarketOrigin } from "../../backup/metadata.ts";
 import { restoredAtMs } from "../../backup/restored-state.ts";
-import { type Inventory, lastArchivedIndex, takeInventory } from "../maintenance/inventory.ts";
+import { type ArchiveInventory, lastArchivedIndex, listArchiveInventory } from "../maintenance/inventory.ts";
 import { listSegments } from "../objects/segment.ts";
 import { maxPerKey } from "../restore/branches.ts";
-import { mayHaveSold, summaryIfNamed } from "../restore/earlier-markets.ts";
-import { type MarketFolder, type MarketSummary, summarize } from "../restore/market-summary.ts";
-import { originOf, sharedThrough } from "../restore/relatives.ts";
+import { mayHaveSold, summarizeIfNameMatches } from "../restore/earlier-markets.ts";
+import { type MarketFolder, type MarketSummary, summarizeMarket } from "../restore/market-summary.ts";
+import { lastCommonPosition, readArchivedOrigin } from "../restore/relatives.ts";
 import { type ArchivedMarket, noFullCopyReason } from "../restore/replay.ts";
-import { compareLog, type LogComparison } from "./compare-log.ts";
+import { compareLogWithArchive, type LogComparison } from "./compare-log.ts";
 import type { LocalHistory, StoredReplica } from "./local-history.ts";
 import {
   classifyCommandsAfter,
+  findMissingSales,
   hasSales,
   type KnownSales,
   type MissingSales,
-  missingSales,
 } from "./missing-sales.ts";
 
-export type Verdict =
+export type FolderVerdict =
   | { readonly kind: "clear"; readonly isSuccessor?: boolean }
   | { readonly kind: "unchecked"; readonly reason: string }
   /** The folder has sales that the local data lacks, and the two share some history, or may do so. */
@@ -38,7 +38,7 @@ export interface StoppedMarket {
 }
 
 export interface LocalData {
-  readonly origin: Pick<Origin, "market" | "cluster" | "secret" | "restorations">;
+  readonly origin: Pick<MarketOrigin, "market" | "cluster" | "secret" | "restorations">;
   /**
    * The order replicas whose files are on this host. The list is empty while the market runs, because the log shippers
    * then compare the log with the market's own archive folder.
@@ -50,32 +50,35 @@ export interface LocalData {
   ifStopped(): Promise<StoppedMarket | undefined>;
 }
 
-export const clearVerdict: Verdict = { kind: "clear" };
+export const clearVerdict: FolderVerdict = { kind: "clear" };
 
 /** Turns an error into the verdict "unchecked": a failed comparison must not keep the market from starting. */
-export const uncheckedVerdict = (error: unknown): Verdict => ({ kind: "unchecked", reason: reasonOf(error) });
+export const uncheckedVerdict = (error: unknown): FolderVerdict => ({
+  kind: "unchecked",
+  reason: errorReason(error),
+});
 
-const reasonOf = (error: unknown): string =>
+const errorReason = (error: unknown): string =>
   (error instanceof Error ? error.message : `${error}`).replace(/\.$/, "");
 
-function unknownSales({ copies, segments }: Inventory, problem: string): Verdict {
+function unknownSalesVerdict({ copies, segments }: ArchiveInventory, problem: string): FolderVerdict {
   const untilMs = Math.max(copies.at(-1)?.atMs ?? 0, segments.at(-1)?.atMs ?? 0);
   return { kind: "missing", sales: { orders: 0, holds: 0, others: 0, untilMs, problem } };
 }
 
 const openArchivedMarket = async ({ objects }: MarketFolder): Promise<ArchivedMarket> => ({
   objects,
-  inventory: await takeInventory(objects),
+  inventory: await listArchiveInventory(objects),
 });
 
 /** Checks whether the log of any local replica contains the last entry of the market's own archive folder. */
-export async function compareReplicas(
-  end: Inventory,
+export async function compareReplicaLogs(
+  end: ArchiveInventory,
   { replicas }: LocalData,
 ): Promise<Exclude<LogComparison, "ahead">> {
   let isForked = true;
   for (const { readLog, database } of replicas) {
-    const found = await compareLog(end, readLog);
+    const found = await compareLogWithArchive(end, readLog);
     if (found === "contained") return found;
     // A log that ends before the archive is no proof of divergence: the replica's database may have the entries that a
     // damaged log has lost.
@@ -91,12 +94,12 @@ export async function compareReplicas(
  */
 export async function compareOwnFolder(
   folder: MarketFolder,
-  end: Inventory,
+  end: ArchiveInventory,
   data: LocalData,
   isForked: boolean,
-): Promise<{ readonly verdict: Verdict; readonly isForked: boolean }> {
+): Promise<{ readonly verdict: FolderVerdict; readonly isForked: boolean }> {
   const failed = (problem: unknown) => ({
-    verdict: isForked ? unknownSales(end, reasonOf(problem)) : uncheckedVerdict(problem),
+    verdict: isForked ? unknownSalesVerdict(end, errorReason(problem)) : uncheckedVerdict(problem),
     isForked,
   });
   try {
@@ -106,7 +109,7 @@ export async function compareOwnFolder(
     if (stopped?.history === undefined) return failed("the local log does not continue the archived log");
     const { has } = stopped.history;
     const known = { has, hasOriginal: has, carried: {}, acceptedIndex: 0 };
-    const sales = await missingSales(await openArchivedMarket(folder), known, () =>
+    const sales = await findMissingSales(await openArchivedMarket(folder), known, () =>
       stopped.scratchFor(folder),
     );
     if (hasSales(sales)) return { verdict: { kind: "missing", sales }, isForked: true };
@@ -121,8 +124,8 @@ export async function compareOwnFolder(
  * Checks a folder for sales before a new market is created. A folder that is too large or too damaged to replay is
  * reported as possibly having sales.
  */
-export async function compareForNewMarket(folder: MarketFolder, name: string): Promise<Verdict> {
-  const summary = await summaryIfNamed(folder, name);
+export async function compareForNewMarket(folder: MarketFolder, name: string): Promise<FolderVerdict> {
+  const summary = await summarizeIfNameMatches(folder, name);
   return summary !== undefined && mayHaveSold(summary) ? { kind: "unrelated", summary } : clearVerdict;
 }
 
@@ -132,23 +135,23 @@ export async function compareForNewMarket(folder: MarketFolder, name: string): P
  */
 export async function compareOtherFolder(
   folder: MarketFolder,
-  end: Inventory,
+  end: ArchiveInventory,
   data: LocalData,
   acceptedIndex: number,
-): Promise<Verdict> {
+): Promise<FolderVerdict> {
   const { objects } = folder;
   if (acceptedIndex > 0) {
     const inventory = { ...end, segments: await listSegments(objects, acceptedIndex) };
     if ((await classifyCommandsAfter({ objects, inventory }, acceptedIndex)) === "harmless")
       return clearVerdict;
   }
-  const [own, other] = [data.origin, await originOf(objects)];
+  const [own, other] = [data.origin, await readArchivedOrigin(objects)];
   if (other === undefined)
-    return await compareUnidentified(await openArchivedMarket(folder), data, acceptedIndex);
+    return await compareUnidentifiedFolder(await openArchivedMarket(folder), data, acceptedIndex);
   if (other.market !== own.market) return clearVerdict;
-  const shared = other.cluster === own.cluster ? Number.POSITIVE_INFINITY : sharedThrough(own, other);
+  const shared = other.cluster === own.cluster ? Number.POSITIVE_INFINITY : lastCommonPosition(own, other);
   if (shared === undefined) {
-    const summary = await summarize(folder, other.market);
+    const summary = await summarizeMarket(folder, other.market);
     if (summary.orders > 0 || summary.hasHolds) return { kind: "unrelated", summary };
     if (summary.isExact) return clearVerdict;
   }
@@ -159,21 +162,23 @@ export async function compareOtherFolder(
 }
 
 /** When the market was last restored; 0 if it never was. */
-const lastRestoredAtMs = ({ restorations }: Pick<Origin, "restorations">): number =>
+const lastRestoredAtMs = ({ restorations }: Pick<MarketOrigin, "restorations">): number =>
   Math.max(0, ...restorations.map(restoredAtMs));
 
 /**
  * Compares an archive folder that has no full copy, so that its market cannot be identified. Only sales after the last
  * local restore count, because the local data may have been restored from that market.
  */
-async function compareUnidentified(
+async function compareUnidentifiedFolder(
   archive: ArchivedMarket,
   { origin }: LocalData,
   acceptedIndex: number,
-): Promise<Verdict> {
+): Promise<FolderVerdict> {
   const isSelling =
     (await classifyCommandsAfter(archive, acceptedIndex, lastRestoredAtMs(origin))) === "selling";
-  return isSelling ? unknownSales(archive.inventory, noFullCopyReason) : uncheckedVerdict(noFullCopyReason);
+  return isSelling
+    ? unknownSalesVerdict(archive.inventory, noFullCopyReason)
+    : uncheckedVerdict(noFullCopyReason);
 }
 
 /**
@@ -185,7 +190,7 @@ async function compareByReplay(
   data: LocalData,
   shared: number,
   acceptedIndex: number,
-): Promise<Verdict> {
+): Promise<FolderVerdict> {
   const { restorations } = data.origin;
   const [archive, stopped] = [await openArchivedMarket(folder), await data.ifStopped()];
   const history = stopped?.history?.isComplete ? stopped.history : undefined;
@@ -197,11 +202,11 @@ async function compareByReplay(
     carried: maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough)),
     acceptedIndex,
   };
-  const sales = await missingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
+  const sales = await findMissingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
   if (hasSales(sales)) return { kind: "missing", sales };
   if (sales.problem === undefined) return clearVerdict;
   const isSelling =
     sales.end.position >= shared &&
     (await classifyCommandsAfter(archive, Math.max(sales.end.index, acceptedIndex))) === "selling";
-  return isSelling ? unknownSales(archive.inventory, sales.problem) : uncheckedVerdict(sales.problem);
+  return isSelling ? unknownSalesVerdict(archive.inventory, sales.problem) : uncheckedVerdict(sales.problem);
 }

@@ -3,10 +3,10 @@
  * log entries.
  */
 import type { EntryId, LogEntry } from "../../../replication/log/port.ts";
-import { type Inventory, lastArchivedIndex } from "../maintenance/inventory.ts";
+import { type ArchiveInventory, lastArchivedIndex } from "../maintenance/inventory.ts";
 import { listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
-import { fingerprintOf, listSegments } from "../objects/segment.ts";
+import { entryFingerprint, listSegments } from "../objects/segment.ts";
 
 /**
  * Calls `each` with the log's entries, starting at index `from`, until `each` returns false. An entry's payload is
@@ -29,7 +29,7 @@ export type LogComparison = "contained" | "ahead" | "forked" | "unknown";
  * Lists the archive's full copies and its last log segment. A week of archive has up to 600,000 segments, so the search
  * for the last one begins near the log index `near`.
  */
-export async function listArchiveEnd(objects: MarketObjects, near: number): Promise<Inventory> {
+export async function listArchiveEnd(objects: MarketObjects, near: number): Promise<ArchiveInventory> {
   const copies = await listCopies(objects);
   for (let back = 256; ; back *= 16) {
     const segments = (await listSegments(objects, Math.max(0, near - back), true)).slice(-1);
@@ -37,12 +37,15 @@ export async function listArchiveEnd(objects: MarketObjects, near: number): Prom
   }
 }
 
-export async function compareLog(inventory: Inventory, readLog: ReadStoredLog): Promise<LogComparison> {
+export async function compareLogWithArchive(
+  inventory: ArchiveInventory,
+  readLog: ReadStoredLog,
+): Promise<LogComparison> {
   const [segment, end] = [inventory.segments.at(-1), lastArchivedIndex(inventory)];
   let found: LogComparison | undefined;
   const base = await readLog(segment?.last ?? end, (entry) => {
     const isComparable = entry.index === segment?.last;
-    if (isComparable && fingerprintOf(entry) !== segment.fingerprint) found = "forked";
+    if (isComparable && entryFingerprint(entry) !== segment.fingerprint) found = "forked";
     else if (entry.index >= end) found = isComparable && entry.payload.length > 0 ? "contained" : "unknown";
     return found === undefined;
   });

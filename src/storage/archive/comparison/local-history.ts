@@ -26,7 +26,7 @@ export interface LocalHistory {
 export async function readLocalHistory(
   replicas: readonly StoredReplica[],
 ): Promise<LocalHistory | undefined> {
-  const known = (await Promise.all(replicas.map(historyOf))).filter((each) => each !== undefined);
+  const known = (await Promise.all(replicas.map(readReplicaHistory))).filter((each) => each !== undefined);
   if (known.length === 0) return undefined;
   const longest = Math.max(...known.map(({ lastIndex }) => lastIndex));
   let isComplete = true;
@@ -44,7 +44,7 @@ export async function readLocalHistory(
  * Reads one replica's history. Returns `undefined` if its log does not continue its database, because the positions of
  * the log's commands are then unknown.
  */
-async function historyOf({ readLog, database }: StoredReplica) {
+async function readReplicaHistory({ readLog, database }: StoredReplica) {
   const { index: storedIndex = 0, position: storedPosition = 0 } = database ?? {};
   const batches: { readonly lastPosition: number; readonly at: number }[] = [];
   let lastIndex: number = storedIndex;

@@ -4,14 +4,14 @@ import { formatHash } from "../../../lib/hash128.ts";
 import { position } from "../../../lib/units.ts";
 import { carriedFromOf } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
-import type { Branches } from "../../../protocol/restoration.ts";
+import type { HistoryBranches } from "../../../protocol/restoration.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
-import { branchesCover } from "../restore/branches.ts";
+import { branchesContain } from "../restore/branches.ts";
 import { isFromRestore, isIrreversible } from "../restore/irreversible.ts";
-import { laterEntries } from "../restore/later-entries.ts";
+import { readEntriesAfter } from "../restore/later-entries.ts";
 import { replayInMemory } from "../restore/market-summary.ts";
-import { changesAfter, type NewestState, withScratchStore } from "../restore/newest-state.ts";
-import { type ArchivedMarket, findIntactCopy, noFullCopyReason, replay } from "../restore/replay.ts";
+import { type NewestState, readChangesAfter, withScratchStore } from "../restore/newest-state.ts";
+import { type ArchivedMarket, findIntactCopy, noFullCopyReason, replayArchive } from "../restore/replay.ts";
 import type { HasChange } from "./local-history.ts";
 
 export interface MissingSales {
@@ -35,12 +35,12 @@ export interface KnownSales {
    * The changes to orders that earlier restores have already copied into the local data, or undone at the operator's
    * request.
    */
-  readonly carried: Branches;
+  readonly carried: HistoryBranches;
   /** Log entries up to this index are ignored, because the operator has accepted their loss. */
   readonly acceptedIndex: number;
 }
 
-export interface Difference extends MissingSales {
+export interface ArchiveDifference extends MissingSales {
   /** Whether the local data lacks any archived change at all, including changes that are not sales. */
   readonly lacksChanges: boolean;
   /** The last log index and the last position that were replayed. */
@@ -59,7 +59,7 @@ export async function classifyCommandsAfter(
   sinceMs = 0,
 ): Promise<"harmless" | "selling" | "unreadable"> {
   let isWhole = true;
-  for await (const entry of laterEntries(archive, index)) {
+  for await (const entry of readEntriesAfter(archive, index)) {
     if ("missing" in entry) isWhole = false;
     else if (entry.at > sinceMs) {
       const changes = entry.commands.flatMap((command) => schema.kindOf(command).changes);
@@ -73,14 +73,14 @@ export async function classifyCommandsAfter(
  * Counts the archived sales that the local data lacks. A small archive is replayed in memory, and a larger one in the
  * directory that `scratch` returns. Throws `ArchiveFailure` if nothing can be replayed.
  */
-export async function missingSales(
+export async function findMissingSales(
   archive: ArchivedMarket,
   known: KnownSales,
   scratch: (() => string) | undefined,
-): Promise<Difference> {
+): Promise<ArchiveDifference> {
   const newest = archive.inventory.copies.at(-1);
   const small = newest && (await replayInMemory(archive, newest));
-  if (small !== undefined) return await differenceOf(archive, small, known);
+  if (small !== undefined) return await countMissingChanges(archive, small, known);
   if (scratch === undefined)
     throw new ArchiveFailure(
       "the archive folder is damaged or too large to replay in memory, so it can be compared only when the market starts after all its hosts were stopped",
@@ -95,30 +95,32 @@ export async function missingSales(
   full.promise.catch(() => {});
   return await withScratchStore({ scratch: directory, onFull }, (store) =>
     Promise.race([
-      replay(archive, copy, Number.POSITIVE_INFINITY, store).then((end) => differenceOf(archive, end, known)),
+      replayArchive(archive, copy, Number.POSITIVE_INFINITY, store).then((end) =>
+        countMissingChanges(archive, end, known),
+      ),
       full.promise,
     ]),
   );
 }
 
-async function differenceOf(
+async function countMissingChanges(
   archive: ArchivedMarket,
   end: NewestState,
   known: KnownSales,
-): Promise<Difference> {
+): Promise<ArchiveDifference> {
   const after = Math.max(
     await lastSharedPosition(end, known.has),
-    await positionAt(archive, end, known.acceptedIndex),
+    await positionAfterEntry(archive, end, known.acceptedIndex),
   );
   const found = { orders: 0, others: 0, untilMs: 0, lacksChanges: false };
   const openHolds = new Set<string>();
-  for await (const row of changesAfter(end, position(after))) {
+  for await (const row of readChangesAfter(end, position(after))) {
     found.lacksChanges = true;
     for (const change of row.changes) {
       if (change.kind === "hold-ended") openHolds.delete(formatHash(change.hold.hold));
       if (change.kind === "hold-made") openHolds.add(formatHash(change.hold.hold));
       else if (change.kind === "order-placed") found.orders++;
-      else if (isIrreversible(change) && !isKnownCopy(row, known)) found.others++;
+      else if (isIrreversible(change) && !isKnownAtOtherPosition(row, known)) found.others++;
       else continue;
       found.untilMs = Math.max(found.untilMs, row.at);
     }
@@ -131,10 +133,13 @@ async function differenceOf(
  * Whether the local data already has this archived change under another position. That happens because a restore
  * repeats changes at new positions.
  */
-function isKnownCopy(row: ChangeRow<JournalChange>, { hasOriginal, carried }: KnownSales): boolean {
+function isKnownAtOtherPosition(
+  row: ChangeRow<JournalChange>,
+  { hasOriginal, carried }: KnownSales,
+): boolean {
   const original = carriedFromOf(row);
-  if (original === undefined) return isFromRestore(row) || branchesCover(carried, row.position);
-  return branchesCover(carried, original) || hasOriginal(original, row.at);
+  if (original === undefined) return isFromRestore(row) || branchesContain(carried, row.position);
+  return branchesContain(carried, original) || hasOriginal(original, row.at);
 }
 
 /**
@@ -145,7 +150,7 @@ async function lastSharedPosition(end: NewestState, has: HasChange): Promise<num
   let [low, high]: [number, number] = [0, end.market.position];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
-    const { value: next, done } = await changesAfter(end, position(middle)).next();
+    const { value: next, done } = await readChangesAfter(end, position(middle)).next();
     if (!done && has(next.position, next.at)) low = next.position;
     else high = middle;
   }
@@ -156,10 +161,10 @@ async function lastSharedPosition(end: NewestState, has: HasChange): Promise<num
  * The market's position just after the log entry with this index was applied. Returns 0 if a gap in the archived log
  * makes it unknown.
  */
-async function positionAt(archive: ArchivedMarket, end: NewestState, index: number): Promise<number> {
+async function positionAfterEntry(archive: ArchivedMarket, end: NewestState, index: number): Promise<number> {
   if (index === 0) return 0;
   let [found, reached]: [number, number] = [end.market.position, index];
-  for await (const entry of laterEntries(archive, index)) {
+  for await (const entry of readEntriesAfter(archive, index)) {
     if (reached >= end.last.index) break;
     if ("missing" in entry) return 0;
     found -= entry.commands.length;

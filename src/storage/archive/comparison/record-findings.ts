@@ -3,24 +3,30 @@
  * this host, and as warnings that stay until the operator acknowledges them.
  */
 import { isoTime } from "../../../lib/iso-time.ts";
-import { shellWord } from "../../../lib/shell-word.ts";
+import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import type { ArchiveWarning } from "../../../protocol/archive.ts";
-import { count } from "../../../protocol/process-events.ts";
-import type { MarketObjects, Objects } from "../objects/objects.ts";
-import { ordersText } from "../restore/market-summary.ts";
+import { countWithNoun } from "../../../protocol/process-events.ts";
+import type { MarketObjects, ObjectStorage } from "../objects/objects.ts";
+import { describeOrderCount } from "../restore/market-summary.ts";
 import { readAcceptedLosses, writeAcceptedLoss } from "../shipping/accepted.ts";
-import { noteFork } from "../shipping/fork-note.ts";
+import { updateForkNote } from "../shipping/fork-note.ts";
 import { raiseWarning, withdrawWarning } from "../shipping/local-notes.ts";
-import { type Comparison, compareArchive, type Finding, ownFolder } from "./compare-archive.ts";
-import type { LocalData, Verdict } from "./compare-folder.ts";
+import {
+  type ComparisonContext,
+  type ComparisonFinding,
+  compareArchive,
+  ownArchiveFolder,
+} from "./compare-archive.ts";
+import type { FolderVerdict, LocalData } from "./compare-folder.ts";
 import { readFolderNote, readStartNote, writeFolderNote } from "./comparison-notes.ts";
 import { hasSales, type MissingSales } from "./missing-sales.ts";
 
-export function salesText({ orders, holds, others, untilMs, problem }: MissingSales): string {
+export function describeMissingSales({ orders, holds, others, untilMs, problem }: MissingSales): string {
   const counts = [
-    orders > 0 && count(orders, "order"),
-    holds > 0 && count(holds, "open hold"),
-    others > 0 && count(others, "shipment, refund or cancellation", "shipments, refunds or cancellations"),
+    orders > 0 && countWithNoun(orders, "order"),
+    holds > 0 && countWithNoun(holds, "open hold"),
+    others > 0 &&
+      countWithNoun(others, "shipment, refund or cancellation", "shipments, refunds or cancellations"),
   ]
     .filter(Boolean)
     .join(" and ");
@@ -30,12 +36,18 @@ export function salesText({ orders, holds, others, untilMs, problem }: MissingSa
 }
 
 /** Whether the comparison found definite missing sales, as opposed to only suspecting that some are missing. */
-export function hasCountedSales(verdict: Verdict): boolean {
+export function hasCountedSales(verdict: FolderVerdict): boolean {
   if (verdict.kind === "missing") return hasSales(verdict.sales);
   return verdict.kind === "unrelated" && (verdict.summary.orders > 0 || verdict.summary.hasHolds === true);
 }
 
-export function warningOf({ id, location, of, verdict, end }: Finding): ArchiveWarning | undefined {
+export function warningForFinding({
+  id,
+  location,
+  of,
+  verdict,
+  end,
+}: ComparisonFinding): ArchiveWarning | undefined {
   if (verdict.kind === "unchecked") {
     return {
       title: "was not checked for sales that this market lacks",
@@ -53,26 +65,27 @@ export function warningOf({ id, location, of, verdict, end }: Finding): ArchiveW
       advice: "Stop one of the two markets. If the restore is only a trial, start it without --archive.",
     };
   }
-  const sales = verdict.kind === "missing" ? salesText(verdict.sales) : ordersText(verdict.summary);
+  const sales =
+    verdict.kind === "missing" ? describeMissingSales(verdict.sales) : describeOrderCount(verdict.summary);
   return {
     title: `${hasCountedSales(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
     meaning: `${location} has ${sales}.${of === "own" ? "" : " `up` refuses this data directory until you acknowledge that the market continues without those sales."}`,
-    advice: `To continue from those sales instead, export this market's orders, stop it, and run \`bazaar restore ${shellWord(location)} --data DIR\`.`,
+    advice: `To continue from those sales instead, export this market's orders, stop it, and run \`bazaar restore ${quoteForShell(location)} --data DIR\`.`,
     ...(of === "other" && end !== undefined && { accepts: { id, index: end } }),
   };
 }
 
 /** Records one finding in the host's notes. Rejects with `ArchiveFailure` if a note cannot be written. */
 export async function recordFinding(
-  { notes, location }: Pick<Comparison, "notes" | "location">,
-  finding: Finding,
+  { notes, location }: Pick<ComparisonContext, "notes" | "location">,
+  finding: ComparisonFinding,
   isStart: boolean,
 ): Promise<void> {
   const { id, of, verdict, end, accepted, isForked } = finding;
-  if (isForked !== undefined) await noteFork(notes, location, isForked ? end : undefined);
+  if (isForked !== undefined) await updateForkNote(notes, location, isForked ? end : undefined);
   if (accepted !== undefined) await writeAcceptedLoss(notes, id, accepted);
   const before = await readFolderNote(notes, finding);
-  const warning = warningOf(finding);
+  const warning = warningForFinding(finding);
   const isUnchecked = verdict.kind === "unchecked";
   // Do not repeat a "not checked" warning, which the operator may have acknowledged. But always warn if the market
   // starts without having been compared with its own folder, because the local data may have been replaced.
@@ -94,7 +107,7 @@ export async function recordFinding(
  * hosts and restores can read them.
  */
 export async function compareWhileRunning(
-  storage: Objects,
+  storage: ObjectStorage,
   location: string,
   notes: MarketObjects,
   origin: LocalData["origin"],
@@ -104,7 +117,7 @@ export async function compareWhileRunning(
   const comparison = { storage, location, notes, ignored, name: origin.market, data };
   for (const finding of await compareArchive(comparison)) await recordFinding(comparison, finding, false);
   const accepted = Object.entries(await readAcceptedLosses(notes));
-  const { objects } = ownFolder(comparison, origin.cluster);
+  const { objects } = ownArchiveFolder(comparison, origin.cluster);
   const shared = accepted.length === 0 ? {} : await readAcceptedLosses(objects);
   for (const [id, index] of accepted)
     if (index > (shared[id] ?? 0)) await writeAcceptedLoss(objects, id, index);

@@ -7,12 +7,12 @@ import type { ArchiveSurvey } from "../../../protocol/archive.ts";
 import { type FullCopy, hasAllParts } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { listSegments, type Segment } from "../objects/segment.ts";
-import type { Findings } from "./findings.ts";
-import { type Inventory, surveyOf } from "./inventory.ts";
+import type { MaintenanceFindings } from "./findings.ts";
+import { type ArchiveInventory, surveyInventory } from "./inventory.ts";
 import { verifyCopies } from "./verification.ts";
 
 /** The result of examining an archive. In its inventory, consecutive segments are merged, and damaged objects are left out. */
-export interface Examination extends Inventory {
+export interface ArchiveExamination extends ArchiveInventory {
   readonly damagedCopies: readonly FullCopy[];
   readonly survey: ArchiveSurvey;
 }
@@ -23,10 +23,10 @@ export interface Examination extends Inventory {
  */
 export async function examineArchive(
   objects: MarketObjects,
-  findings: Findings,
+  findings: MaintenanceFindings,
   through: number,
   nowMs: number,
-): Promise<Examination> {
+): Promise<ArchiveExamination> {
   const { damaged } = findings;
   const { copies: all, unfinished } = await verifyCopies(objects, findings, nowMs);
   // Forget damaged objects that were deleted, or that no full copy needs.
@@ -39,7 +39,7 @@ export async function examineArchive(
   const copies = all.filter(({ folder }) => !(folder in damaged));
   const inventory = { copies, unfinished, segments: await listIntactSegments(objects, findings, copies) };
   const [newestDamage, damagedIndex = 0] = Object.entries(damaged).sort((a, b) => b[1] - a[1])[0] ?? [];
-  const byKeys = surveyOf(inventory, Math.max(through, damagedIndex));
+  const byKeys = surveyInventory(inventory, Math.max(through, damagedIndex));
   findings.survey = {
     ...byKeys,
     // A damaged segment matters even if another segment has the same entries, because a restore may choose the damaged
@@ -61,7 +61,7 @@ export async function examineArchive(
  */
 async function listIntactSegments(
   objects: MarketObjects,
-  findings: Findings,
+  findings: MaintenanceFindings,
   copies: readonly FullCopy[],
 ): Promise<readonly Segment[]> {
   const { damaged, listed } = findings;

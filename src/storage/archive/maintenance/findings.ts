@@ -7,13 +7,13 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import type { Segment } from "../objects/segment.ts";
-import { persistentRead } from "./persistent-read.ts";
+import { readWithRetries } from "./read-with-retries.ts";
 
 /** The object key under which the findings are stored. The number in it is the version of the file format. */
 const findingsKey = "findings-1.json.gz";
 
 /** The state that one maintenance run passes to the next. Times are Unix milliseconds. */
-export interface Findings {
+export interface MaintenanceFindings {
   /** The ids of the replicas that have examined the archive, the most recent last. See `MaintenanceRun`. */
   surveyors: readonly string[];
   survey?: ArchiveSurvey;
@@ -42,7 +42,7 @@ export const freshFindings = ({
   surveyors = [],
   damaged = {},
   unreadableSinceMs,
-}: Partial<Findings> = {}): Findings => ({
+}: Partial<MaintenanceFindings> = {}): MaintenanceFindings => ({
   surveyors,
   damaged,
   unreadableSinceMs,
@@ -50,11 +50,11 @@ export const freshFindings = ({
   sweep: { below: 0, begunMs: 0, continuedMs: 0 },
 });
 
-export async function readFindings(objects: MarketObjects): Promise<Findings> {
-  const read = async (): Promise<Findings> =>
+export async function readFindings(objects: MarketObjects): Promise<MaintenanceFindings> {
+  const read = async (): Promise<MaintenanceFindings> =>
     JSON.parse(gunzipSync(await objects.get(findingsKey)).toString());
-  return (await persistentRead(objects, read)) ?? freshFindings();
+  return (await readWithRetries(objects, read)) ?? freshFindings();
 }
 
-export const writeFindings = (objects: MarketObjects, findings: Findings): Promise<void> =>
+export const writeFindings = (objects: MarketObjects, findings: MaintenanceFindings): Promise<void> =>
   objects.put(findingsKey, gzipSync(JSON.stringify(findings)));

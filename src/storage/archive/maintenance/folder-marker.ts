@@ -5,11 +5,11 @@
  */
 import { randomUUID } from "node:crypto";
 import { isoTime } from "../../../lib/iso-time.ts";
-import { ArchiveFailure, keysOf, type MarketObjects } from "../objects/objects.ts";
-import { raiseWarning, readNote, standingWarnings, writeNote } from "../shipping/local-notes.ts";
+import { ArchiveFailure, listKeys, type MarketObjects } from "../objects/objects.ts";
+import { raiseWarning, readNote, readStandingWarnings, writeNote } from "../shipping/local-notes.ts";
 
 const markersFolder = "markers/";
-const noteKey = "marker.json";
+const markerNoteKey = "marker.json";
 
 interface MarkerNote {
   readonly folder: string;
@@ -22,24 +22,24 @@ interface MarkerNote {
  * Raises a warning, which stays until the operator acknowledges it, if this host's marker object has vanished from the
  * archive. `folder` is the path or URL of `objects`.
  */
-export async function checkMarker(
+export async function checkFolderMarker(
   objects: MarketObjects,
   notes: MarketObjects,
   folder: string,
 ): Promise<void> {
-  const note = await readNote<MarkerNote>(notes, noteKey);
+  const note = await readNote<MarkerNote>(notes, markerNoteKey);
   const known = note?.folder === folder ? note : undefined;
   if (known !== undefined) {
-    const isAcknowledged = known.vanished !== undefined && (await standingWarnings(notes)).size === 0;
-    const markers = await keysOf(objects, markersFolder);
+    const isAcknowledged = known.vanished !== undefined && (await readStandingWarnings(notes)).size === 0;
+    const markers = await listKeys(objects, markersFolder);
     if (markers.includes(known.marker)) {
       // The operator has acknowledged the warning, so forget the vanished folder's marker. That folder may be hidden
       // under the mount point, and its reappearance after an unmount must raise a new warning.
-      if (isAcknowledged) await writeNote(notes, noteKey, { folder, marker: known.marker });
+      if (isAcknowledged) await writeNote(notes, markerNoteKey, { folder, marker: known.marker });
       return;
     }
     if (markers.includes(known.vanished ?? ""))
-      return await writeNote(notes, noteKey, { folder, marker: known.vanished });
+      return await writeNote(notes, markerNoteKey, { folder, marker: known.vanished });
     await raiseWarning(notes, "vanished", {
       title: "has lost this market's folder",
       meaning: `${folder} was found empty or replaced at ${isoTime(Date.now())}. The market is recreating it, perhaps on the wrong disk, and earlier times cannot be restored from it.`,
@@ -48,7 +48,7 @@ export async function checkMarker(
   }
   const marker = markersFolder + randomUUID();
   await objects.put(marker, new Uint8Array(0));
-  if (!(await keysOf(objects, markersFolder)).includes(marker))
+  if (!(await listKeys(objects, markersFolder)).includes(marker))
     throw new ArchiveFailure(`${marker} was written, but is missing from the storage's listing`);
-  await writeNote(notes, noteKey, { folder, marker, vanished: known?.marker });
+  await writeNote(notes, markerNoteKey, { folder, marker, vanished: known?.marker });
 }

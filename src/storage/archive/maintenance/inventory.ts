@@ -6,7 +6,7 @@ import { type CopyFolder, type FullCopy, hasAllParts, listCopies } from "../obje
 import type { MarketObjects } from "../objects/objects.ts";
 import { contiguousSegmentsAfter, listSegments, type Segment } from "../objects/segment.ts";
 
-export interface Inventory {
+export interface ArchiveInventory {
   /** The full copies, in ascending order of log index. */
   readonly copies: readonly FullCopy[];
   readonly unfinished: readonly CopyFolder[];
@@ -21,7 +21,7 @@ export interface RestorableSpan {
   readonly lastIndex: number;
 }
 
-export async function takeInventory(objects: MarketObjects): Promise<Inventory> {
+export async function listArchiveInventory(objects: MarketObjects): Promise<ArchiveInventory> {
   const before = await listCopies(objects);
   const segments = await listSegments(objects);
   // List the full copies again, and drop any that was pruned meanwhile. Its segments were deleted too, which would look
@@ -32,11 +32,11 @@ export async function takeInventory(objects: MarketObjects): Promise<Inventory> 
 }
 
 /** The index of the newest log entry that is in the archive, in either a full copy or a segment. */
-export const lastArchivedIndex = ({ copies, segments }: Inventory): number =>
+export const lastArchivedIndex = ({ copies, segments }: ArchiveInventory): number =>
   Math.max(copies.at(-1)?.index ?? 0, segments.at(-1)?.last ?? 0);
 
 /** The restorable periods, oldest first. Consecutive periods are separated by log entries that the archive lacks. */
-export function spansOf({ copies, segments }: Inventory): readonly RestorableSpan[] {
+export function restorableSpans({ copies, segments }: ArchiveInventory): readonly RestorableSpan[] {
   const spans: RestorableSpan[] = [];
   for (const { index, atMs } of copies.filter(hasAllParts)) {
     const before = spans.at(-1);
@@ -55,7 +55,7 @@ export function spansOf({ copies, segments }: Inventory): readonly RestorableSpa
  * Formats each restorable period as a line for the output of `restore`. Entries after the log index `logEnd` may still
  * be archived, so their absence is not reported as a gap.
  */
-export function spanLines(spans: readonly RestorableSpan[], logEnd: number): readonly string[] {
+export function describeSpans(spans: readonly RestorableSpan[], logEnd: number): readonly string[] {
   return spans.map(({ fromMs, toMs }, i) => {
     const before = spans[i - 1];
     if (before !== undefined && before.lastIndex >= logEnd)
@@ -68,8 +68,8 @@ export function spanLines(spans: readonly RestorableSpan[], logEnd: number): rea
  * Summarises whether the archive can be restored. To count as restorable, it must include the log entry at index
  * `through`: the object keys alone do not reveal that a log shipper had to skip entries.
  */
-export function surveyOf(inventory: Inventory, through: number): ArchiveSurvey {
-  const spans = spansOf(inventory);
+export function surveyInventory(inventory: ArchiveInventory, through: number): ArchiveSurvey {
+  const spans = restorableSpans(inventory);
   const newest = inventory.copies.findLast(hasAllParts);
   // The newest full copy may be ahead of the archived log for a moment. That counts as a gap only if later segments
   // exist.

@@ -3,36 +3,36 @@
 import { dayMs } from "../../../lib/iso-time.ts";
 import { type ArchiveSurvey, fullCopyEveryMs, maintenanceEveryMs } from "../../../protocol/archive.ts";
 import type { BackupOutput } from "../../backup/backup-writer.ts";
-import type { Contents, Origin } from "../../backup/metadata.ts";
+import type { BackupContents, MarketOrigin } from "../../backup/metadata.ts";
 import {
-  CopyOutput,
-  damageOfCopy,
   deleteCopy,
+  FullCopyWriter,
+  findCopyDamage,
   hasAllParts,
   isBeingWritten,
   listCopies,
 } from "../objects/full-copy.ts";
-import { isStored, type MarketObjects, putVerified } from "../objects/objects.ts";
-import { keyBefore, segmentsFolder } from "../objects/segment.ts";
+import { hasSameContent, type MarketObjects, putVerified } from "../objects/objects.ts";
+import { keyBeforeSegment, segmentsFolder } from "../objects/segment.ts";
 import { endCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
 import type { MaintenanceRun } from "../shipping/maintenance-schedule.ts";
-import { type Examination, examineArchive } from "./examination.ts";
-import { type Findings, freshFindings, readFindings, writeFindings } from "./findings.ts";
-import { checkMarker } from "./folder-marker.ts";
-import { persistentRead } from "./persistent-read.ts";
+import { type ArchiveExamination, examineArchive } from "./examination.ts";
+import { freshFindings, type MaintenanceFindings, readFindings, writeFindings } from "./findings.ts";
+import { checkFolderMarker } from "./folder-marker.ts";
+import { readWithRetries } from "./read-with-retries.ts";
 import { verifySegments } from "./verification.ts";
 
 /** The maximum number of replica ids in the findings' list of `surveyors`. It exceeds the size of any market. */
 const rememberedSurveyorsMax = 32;
 /** An unfinished copy is deleted when nothing was written to it for this long. */
-const abandonedCopyMs = 60 * 60_000;
+const abandonedCopyAgeMs = 60 * 60_000;
 
 /**
  * The key of the object that holds the market's metadata, which is not in the log and may have changed since the newest
  * full copy.
  */
 export const currentMetadataKey = "market.json";
-export type CurrentMetadata = Pick<Origin, "market" | "tokenHash">;
+export type CurrentMetadata = Pick<MarketOrigin, "market" | "tokenHash">;
 
 export interface MaintenanceOptions extends MaintenanceRun {
   readonly objects: MarketObjects;
@@ -41,10 +41,10 @@ export interface MaintenanceOptions extends MaintenanceRun {
   /** This host's notes about the archive, kept on its local disk (see storage/archive/shipping/local-notes.ts). */
   readonly notes: MarketObjects;
   readonly keepDays: number;
-  readonly origin: Origin;
+  readonly origin: MarketOrigin;
   /** The current time, in Unix milliseconds. */
   now(): number;
-  takeBackup(output: BackupOutput): Promise<Pick<Contents, "index">>;
+  takeBackup(output: BackupOutput): Promise<Pick<BackupContents, "index">>;
 }
 
 export async function maintainArchive(maintenance: MaintenanceOptions): Promise<void> {
@@ -52,24 +52,24 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
   const stored = await readFindings(objects);
   const isTrusted = stored.surveyors.includes(surveyor) && !(await isCopyRequested(notes));
   const findings = isTrusted ? { ...stored } : freshFindings(stored);
-  const shared = otherReplicasSurvey(findings, maintenance);
+  const shared = reusableSurvey(findings, maintenance);
   if (shared !== undefined) {
-    await checkMarker(objects, notes, folder);
+    await checkFolderMarker(objects, notes, folder);
     return report(shared);
   }
   findings.surveyors = [...stored.surveyors.filter((each) => each !== surveyor), surveyor].slice(
     -rememberedSurveyorsMax,
   );
-  let examined = await verify(maintenance, findings, stored);
+  let examined = await verifyAndExamine(maintenance, findings, stored);
   // Report an unrestorable archive at once, because the writes below may fail.
   if (!examined.survey.isRestorable) report(examined.survey);
   try {
     // Prune first, because the storage may be too full for a new copy.
-    if (await prune(objects, examined, keepDays, now()))
+    if (await pruneArchive(objects, examined, keepDays, now()))
       examined = await examineArchive(objects, findings, through, now());
   } finally {
     // Take a full copy that is due, even if pruning has failed.
-    await updateMetadataAndCopy(maintenance, findings, examined.survey);
+    await writeMetadataAndDueCopy(maintenance, findings, examined.survey);
   }
 }
 
@@ -77,11 +77,11 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
  * Verifies a part of the archive. If verification fails, its progress is not stored, because it may have skipped
  * objects.
  */
-async function verify(
+async function verifyAndExamine(
   { objects, through, now }: MaintenanceOptions,
-  findings: Findings,
-  stored: Findings,
-): Promise<Examination> {
+  findings: MaintenanceFindings,
+  stored: MaintenanceFindings,
+): Promise<ArchiveExamination> {
   try {
     await verifySegments(objects, findings, through, now());
     const examined = await examineArchive(objects, findings, through, now());
@@ -100,38 +100,38 @@ async function verify(
  * replicas that share an archive, only the one that examined it last keeps doing so. The others reuse its result,
  * unless that is outdated or shows a problem.
  */
-function otherReplicasSurvey(
-  { surveyors, survey }: Findings,
+function reusableSurvey(
+  { surveyors, survey }: MaintenanceFindings,
   { surveyor, keepDays, now }: MaintenanceOptions,
 ): ArchiveSurvey | undefined {
   const isRecent = Math.abs(now() - (survey?.surveyedAtMs ?? 0)) < 1.5 * maintenanceEveryMs(keepDays);
   if (survey === undefined || !isRecent || surveyors.at(-1) === surveyor) return undefined;
-  return needsCopy(survey, keepDays, now()) ? undefined : survey;
+  return isFullCopyDue(survey, keepDays, now()) ? undefined : survey;
 }
 
-const needsCopy = (
+const isFullCopyDue = (
   { isRestorable, fullCopyAtMs = 0 }: ArchiveSurvey,
   keepDays: number,
   nowMs: number,
 ): boolean => !isRestorable || Math.abs(nowMs - fullCopyAtMs) >= fullCopyEveryMs(keepDays);
 
-async function updateMetadataAndCopy(
+async function writeMetadataAndDueCopy(
   { objects, folder, notes, keepDays, origin, through, now, takeBackup, report }: MaintenanceOptions,
-  findings: Findings,
+  findings: MaintenanceFindings,
   survey: ArchiveSurvey,
 ): Promise<void> {
-  await checkMarker(objects, notes, folder);
+  await checkFolderMarker(objects, notes, folder);
   const current = Buffer.from(JSON.stringify({ market: origin.market, tokenHash: origin.tokenHash }));
   // Write the metadata only if it has changed, because some storage providers allow only one write a second to an
   // object.
-  if (!(await persistentRead(objects, () => isStored(objects, currentMetadataKey, current))))
+  if (!(await readWithRetries(objects, () => hasSameContent(objects, currentMetadataKey, current))))
     await putVerified(objects, currentMetadataKey, current);
   await writeFindings(objects, findings);
   report(survey);
   const isRequested = await isCopyRequested(notes);
-  if (!isRequested && !needsCopy(survey, keepDays, now())) return;
+  if (!isRequested && !isFullCopyDue(survey, keepDays, now())) return;
   if ((await listCopies(objects)).unfinished.some((copy) => isBeingWritten(copy, now()))) return;
-  const output = new CopyOutput(objects);
+  const output = new FullCopyWriter(objects);
   try {
     await output.finish((await takeBackup(output)).index);
   } catch (error) {
@@ -149,13 +149,13 @@ async function updateMetadataAndCopy(
  * Deletes the full copies and segments that the retention period does not need: everything before the newest full copy
  * that is older than the period. Returns whether any full copy was deleted.
  */
-async function prune(
+async function pruneArchive(
   objects: MarketObjects,
-  { copies, damagedCopies, unfinished, segments }: Examination,
+  { copies, damagedCopies, unfinished, segments }: ArchiveExamination,
   keepDays: number,
   nowMs: number,
 ): Promise<boolean> {
-  for (const copy of unfinished) if (nowMs - copy.atMs > abandonedCopyMs) await deleteCopy(objects, copy);
+  for (const copy of unfinished) if (nowMs - copy.atMs > abandonedCopyAgeMs) await deleteCopy(objects, copy);
   // A copy must be too old by both this host's clock and the leader's, because either clock may be wrong.
   const oldestMs = Math.min(nowMs, segments.at(-1)?.atMs ?? 0) - keepDays * dayMs;
   // On a single machine, those two clocks are the same, and may both be wrong. So always keep as many full copies as
@@ -170,14 +170,14 @@ async function prune(
     ...damagedCopies.filter(({ index }) => index <= base.index),
     ...copies.slice(0, copies.indexOf(base)),
   ];
-  if (older.length > 0 && (await damageOfCopy(objects, base)) !== undefined) {
+  if (older.length > 0 && (await findCopyDamage(objects, base)) !== undefined) {
     // Delete this damaged copy: an older copy and the log cover its period.
     await deleteCopy(objects, base);
     return true;
   }
   for (const copy of older) await deleteCopy(objects, copy);
   // Never delete the newest segment, because the log shippers use it to find where to continue.
-  const end = keyBefore(Math.min(base.index + 1, segments.at(-1)?.last ?? 0));
+  const end = keyBeforeSegment(Math.min(base.index + 1, segments.at(-1)?.last ?? 0));
   for await (const key of objects.list(segmentsFolder)) {
     if (key >= end) break;
     await objects.delete(key);

@@ -6,19 +6,19 @@ import { type TestContext, test } from "node:test";
 import { dayMs } from "../../../lib/iso-time.ts";
 import { listCopies } from "../objects/full-copy.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
-import { ArchiveFailure, keysOf } from "../objects/objects.ts";
+import { ArchiveFailure, listKeys } from "../objects/objects.ts";
 import { retryIfPruned } from "../objects/pruned.ts";
-import { keyBefore } from "../objects/segment.ts";
+import { keyBeforeSegment } from "../objects/segment.ts";
 import { findArchiveDamage } from "../restore/check-archive.ts";
 import { isCopyRequested, requestCopy } from "../shipping/copy-request.ts";
-import { standingWarnings } from "../shipping/local-notes.ts";
-import { isHealthy, restoredOrders, SimulatedMarket } from "../simulated-market.test-support.ts";
+import { readStandingWarnings } from "../shipping/local-notes.ts";
+import { countRestoredOrders, isArchiveHealthy, SimulatedMarket } from "../simulated-market.test-support.ts";
 import { freshFindings } from "./findings.ts";
-import { checkMarker } from "./folder-marker.ts";
-import { spanLines, spansOf, takeInventory } from "./inventory.ts";
+import { checkFolderMarker } from "./folder-marker.ts";
+import { describeSpans, listArchiveInventory, restorableSpans } from "./inventory.ts";
 import { verifySegments } from "./verification.ts";
 
-async function started(t: TestContext) {
+async function startArchivingMarket(t: TestContext) {
   const objects = new MemoryObjects();
   const market = new SimulatedMarket(t, () => objects);
   await market.run(8);
@@ -33,8 +33,8 @@ async function started(t: TestContext) {
       return t.mock.method(objects, "put", refusing).mock;
     },
     async assertWhole() {
-      assert.ok(isHealthy(market.status), JSON.stringify(market.status));
-      assert.ok((await restoredOrders(objects)) >= market.promisedOrders);
+      assert.ok(isArchiveHealthy(market.status), JSON.stringify(market.status));
+      assert.ok((await countRestoredOrders(objects)) >= market.promisedOrders);
     },
   };
 }
@@ -46,24 +46,24 @@ for (const [folder, place] of [
   for (const harm of ["truncated", "deleted"])
     for (const occasion of ["at a start", "within 15 minutes"])
       test(`a ${harm} object in ${folder} is reported ${occasion}, and repaired by one full copy`, async (t) => {
-        const { objects, market, copies, refuseWrites, assertWhole } = await started(t);
-        const key = (await keysOf(objects, folder)).at(place) ?? "";
+        const { objects, market, copies, refuseWrites, assertWhole } = await startArchivingMarket(t);
+        const key = (await listKeys(objects, folder)).at(place) ?? "";
         if (harm === "deleted") await objects.delete(key);
         else await objects.put(key, (await objects.get(key)).subarray(0, -1));
-        assert.equal(await restoredOrders(objects), -1);
+        assert.equal(await countRestoredOrders(objects), -1);
         market.compact();
         const refusal = refuseWrites("copies/");
         if (occasion === "at a start") market.restart(0, 1, 2);
-        else await market.skip();
+        else await market.skipAhead();
         await market.run(5);
         assert.equal(market.status.isRestorable, false);
         assert.equal(market.status.damaged !== undefined, harm === "truncated");
         refusal.restore();
-        await market.skip();
+        await market.skipAhead();
         await assertWhole();
         market.restart(0, 1, 2);
         await market.run(5);
-        await market.skip();
+        await market.skipAhead();
         assert.equal(await copies(), 2);
         assert.equal(market.status.gaps?.length, folder === "log/" ? 1 : 0);
       });
@@ -72,7 +72,7 @@ test("verification reads the newest segments first, stays within its read budget
   const objects = new MemoryObjects();
   const keys = Array.from(
     { length: 3_200 },
-    (_, i) => `${keyBefore(7 * i + 7)}-${7 * i + 1}-0-${"0".repeat(16)}.gz`,
+    (_, i) => `${keyBeforeSegment(7 * i + 7)}-${7 * i + 1}-0-${"0".repeat(16)}.gz`,
   );
   for (const key of keys) await objects.put(key, new Uint8Array(0));
   const read: string[] = [];
@@ -97,8 +97,8 @@ test("verification reads the newest segments first, stays within its read budget
 });
 
 test("a storage outage does not count as damage, but a single object that stays unreadable does", async (t) => {
-  const { objects, market, copies, assertWhole } = await started(t);
-  const [, bad] = await keysOf(objects, "log/");
+  const { objects, market, copies, assertWhole } = await startArchivingMarket(t);
+  const [, bad] = await listKeys(objects, "log/");
   const get = objects.get.bind(objects);
   let isOutage = true;
   objects.get = async (key) => {
@@ -106,14 +106,14 @@ test("a storage outage does not count as damage, but a single object that stays 
     if (isOutage) t.mock.method(objects, "list", () => assert.fail("the storage is down"), { times: 1 });
     throw new ArchiveFailure("EIO");
   };
-  await market.skip();
+  await market.skipAhead();
   assert.deepEqual([market.status.problem, market.status.damaged], ["the storage is down", undefined]);
   isOutage = false;
-  await market.skip();
+  await market.skipAhead();
   assert.deepEqual([market.status.problem, market.status.damaged], ["EIO", undefined]);
   market.restart(0, 1, 2);
   for (let run = 0; run < 2; run++) {
-    await market.skip();
+    await market.skipAhead();
     assert.deepEqual([market.status.damaged, await copies()], [bad, 2]);
     await assertWhole();
   }
@@ -125,37 +125,37 @@ for (const [folder, reason, minutes] of [
   ["", "forbidden", 60],
 ] as const)
   test(`archive objects in /${folder} are not reported as damaged after two outages of ${minutes} minutes in which reads fail as ${reason}`, async (t) => {
-    const { objects, market, copies, assertWhole } = await started(t);
+    const { objects, market, copies, assertWhole } = await startArchivingMarket(t);
     const get = objects.get.bind(objects);
     for (let outage = 0; outage < 2; outage++) {
       objects.get = (key) =>
         key.startsWith(folder) && objects.stored.has(key)
           ? Promise.reject(new ArchiveFailure(reason, undefined, reason))
           : get(key);
-      await market.skip();
-      await market.skip(minutes * 60_000);
+      await market.skipAhead();
+      await market.skipAhead(minutes * 60_000);
       assert.deepEqual([market.status.problem, market.status.damaged], [reason, undefined]);
       objects.get = get;
-      await market.skip();
+      await market.skipAhead();
       await assertWhole();
     }
     assert.deepEqual([market.status.gaps, await copies()], [[], 1]);
   });
 
 test("a storage that lists but refuses all reads is not reported as damaged", async (t) => {
-  const { objects, market, copies, assertWhole } = await started(t);
+  const { objects, market, copies, assertWhole } = await startArchivingMarket(t);
   const refusal = t.mock.method(objects, "get", () => Promise.reject(new ArchiveFailure("503"))).mock;
-  await market.skip();
+  await market.skipAhead();
   assert.deepEqual([market.status.problem, market.status.damaged], ["503", undefined]);
   refusal.restore();
-  await market.skip();
+  await market.skipAhead();
   await assertWhole();
   assert.equal(await copies(), 1);
 });
 
 test("a full copy that was damaged and is readable again is no longer reported as damaged after a restart", async (t) => {
-  const { objects, market } = await started(t);
-  const key = (await keysOf(objects, "copies/")).at(-1) ?? "";
+  const { objects, market } = await startArchivingMarket(t);
+  const key = (await listKeys(objects, "copies/")).at(-1) ?? "";
   const bytes = await objects.get(key);
   for (const content of [bytes.subarray(1), bytes.subarray(1), bytes]) {
     await objects.put(key, content);
@@ -169,8 +169,8 @@ test("unmounting the archive's volume raises a warning, even if an older archive
   const [mountPoint, volume, notes] = [new MemoryObjects(), new MemoryObjects(), new MemoryObjects()];
   const counts: number[] = [];
   for (const objects of [mountPoint, volume, volume, mountPoint]) {
-    await checkMarker(objects, notes, "archive/c");
-    const warnings = await standingWarnings(notes);
+    await checkFolderMarker(objects, notes, "archive/c");
+    const warnings = await readStandingWarnings(notes);
     counts.push(warnings.size);
     for (const key of warnings.keys()) await notes.delete(key);
   }
@@ -178,18 +178,18 @@ test("unmounting the archive's volume raises a warning, even if an older archive
 });
 
 test("when the operator requests a full copy, the replicas together take exactly one", async (t) => {
-  const { market, copies } = await started(t);
+  const { market, copies } = await startArchivingMarket(t);
   await requestCopy(market.notes);
   await market.run(10);
   assert.deepEqual([await isCopyRequested(market.notes), await copies()], [false, 2]);
 });
 
 test("a full copy of an idle market leaves no gap, because the log up to it is archived at once", async (t) => {
-  const { objects, market, copies } = await started(t);
+  const { objects, market, copies } = await startArchivingMarket(t);
   const shown = async (): Promise<string> => {
-    const inventory = await takeInventory(objects);
+    const inventory = await listArchiveInventory(objects);
     assert.deepEqual(market.status.gaps, []);
-    return spanLines(spansOf(inventory), inventory.segments.at(-1)?.last ?? 0).join("\n");
+    return describeSpans(restorableSpans(inventory), inventory.segments.at(-1)?.last ?? 0).join("\n");
   };
   market.isIdle = true;
   await market.run(5);
@@ -201,7 +201,7 @@ test("a full copy of an idle market leaves no gap, because the log up to it is a
 });
 
 test("a vanished archive folder raises a warning until the operator acknowledges it, and the folder's return raises none", async (t) => {
-  const { objects, market, assertWhole } = await started(t);
+  const { objects, market, assertWhole } = await startArchivingMarket(t);
   const warnings = () => market.archivers.map(({ status }) => status.warnings?.length);
   let hidden = new Map<string, Uint8Array>();
   const toggleMount = (): void => {
@@ -221,7 +221,7 @@ test("a vanished archive folder raises a warning until the operator acknowledges
     assert.deepEqual(warnings(), [1, 1, 1]);
     await assertWhole();
     toggleMount();
-    for (const key of (await standingWarnings(market.notes)).keys()) await market.notes.delete(key);
+    for (const key of (await readStandingWarnings(market.notes)).keys()) await market.notes.delete(key);
     await market.run(13);
     assert.deepEqual(warnings(), [0, 0, 0]);
     await assertWhole();
@@ -229,7 +229,7 @@ test("a vanished archive folder raises a warning until the operator acknowledges
 });
 
 test("the archive's lag is remembered across a restart, and is zero after a clean stop", async (t) => {
-  const { market, refuseWrites, assertWhole } = await started(t);
+  const { market, refuseWrites, assertWhole } = await startArchivingMarket(t);
   const refusal = refuseWrites();
   await market.run(10);
   t.mock.timers.tick(60_000);
@@ -262,19 +262,19 @@ test("a market warns if it stops before its first full copy", async (t) => {
 });
 
 test("maintenance of a healthy archive makes few list requests, and rewrites market.json only if its content differs", async (t) => {
-  const { objects, market } = await started(t);
+  const { objects, market } = await startArchivingMarket(t);
   const [lists, puts] = [t.mock.method(objects, "list").mock, t.mock.method(objects, "put").mock];
   const writes = (name: string) => puts.calls.filter(({ arguments: [key] }) => key.startsWith(name)).length;
   await market.run(60);
   assert.ok(lists.callCount() <= 8, `${lists.callCount()} lists in a minute`);
-  for (let i = 0; i < 4; i++) await market.skip();
+  for (let i = 0; i < 4; i++) await market.skipAhead();
   assert.deepEqual([writes("findings"), writes("market.json")], [4, 0]);
   assert.ok(
-    lists.calls.every(({ arguments: [, after] }) => after !== keyBefore(0)),
+    lists.calls.every(({ arguments: [, after] }) => after !== keyBeforeSegment(0)),
     "no list of everything",
   );
   objects.stored.set("market.json", new Uint8Array(1));
-  await market.skip();
+  await market.skipAhead();
   assert.equal(writes("market.json"), 1);
 });
 
@@ -287,16 +287,16 @@ test("followers archive entries within five seconds if the leader cannot write, 
     if (second === 8) ofLeader.put = () => Promise.reject(new ArchiveFailure("no route"));
     await market.run(1);
     for (const objects of [shared, separate])
-      assert.ok((await restoredOrders(objects)) >= market.promisedOrders);
+      assert.ok((await countRestoredOrders(objects)) >= market.promisedOrders);
   }
 });
 
 test("checking or restoring an archive does not mistake objects that were pruned meanwhile for lost ones", async (t) => {
-  const { objects, market } = await started(t);
+  const { objects, market } = await startArchivingMarket(t);
   const passDays = async (): Promise<void> => {
-    for (let day = 0; day < 4; day++) await market.skip(dayMs);
+    for (let day = 0; day < 4; day++) await market.skipAhead(dayMs);
   };
-  const before = await takeInventory(objects);
+  const before = await listArchiveInventory(objects);
   await passDays();
   assert.ok(!objects.stored.has(before.segments[0]?.key ?? assert.fail()));
   assert.deepEqual(await findArchiveDamage({ objects, inventory: before }), new Map());
@@ -308,13 +308,13 @@ test("checking or restoring an archive does not mistake objects that were pruned
     return await objects.get(key);
   };
   const orders = await retryIfPruned(
-    () => restoredOrders(overtaken),
+    () => countRestoredOrders(overtaken),
     (line) => said.push(line),
   );
   assert.ok(orders >= market.promisedOrders && said.length === 1);
 
   await market.run(3);
-  const inventory = await takeInventory(objects);
+  const inventory = await listArchiveInventory(objects);
   const { key } = inventory.segments.at(-1) ?? assert.fail();
   await objects.delete(key);
   assert.deepEqual(await findArchiveDamage({ objects, inventory }), new Map([[key, `${key} is missing`]]));

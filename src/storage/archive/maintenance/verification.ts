@@ -1,11 +1,11 @@
 /** Reads a bounded part of an archive in each maintenance run, and records in the findings what is damaged. */
 
 import { dayMs } from "../../../lib/iso-time.ts";
-import { damageOfCopy, type FullCopy, hasAllParts, listCopies } from "../objects/full-copy.ts";
+import { type FullCopy, findCopyDamage, hasAllParts, listCopies } from "../objects/full-copy.ts";
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
-import { isIntact, type Segment, segmentsFrom } from "../objects/segment.ts";
-import type { Findings } from "./findings.ts";
-import { persistentRead } from "./persistent-read.ts";
+import { isSegmentIntact, type Segment, segmentsFrom } from "../objects/segment.ts";
+import type { MaintenanceFindings } from "./findings.ts";
+import { readWithRetries } from "./read-with-retries.ts";
 
 const mebibyte = 1024 * 1024;
 /**
@@ -21,7 +21,7 @@ const readBudget = {
 /**
  * The minimum interval between two complete verifications of an archive that is too large for one period's read budget.
  */
-const sweepEveryMs = dayMs;
+const largeArchiveSweepEveryMs = dayMs;
 const concurrentReads = 8;
 /** An object that has been unreadable for this long counts as damaged, which causes a new full copy to be taken. */
 const unreadableMaxMs = 10 * 60_000;
@@ -30,7 +30,12 @@ const unreadableMaxMs = 10 * 60_000;
  * Rethrows a failure to read an object, until such failures have lasted for `unreadableMaxMs`. Only then does the
  * object count as damaged: corrupt bytes prove damage, but a failed request does not.
  */
-function rethrowUnlessPersistent(findings: Findings, key: string, nowMs: number, failure: unknown): void {
+function rethrowUnlessPersistent(
+  findings: MaintenanceFindings,
+  key: string,
+  nowMs: number,
+  failure: unknown,
+): void {
   if (key in findings.damaged) return;
   findings.unreadableSinceMs ??= nowMs;
   if (Math.abs(nowMs - findings.unreadableSinceMs) < unreadableMaxMs) throw failure;
@@ -42,7 +47,7 @@ function rethrowUnlessPersistent(findings: Findings, key: string, nowMs: number,
  */
 export async function verifySegments(
   objects: MarketObjects,
-  findings: Findings,
+  findings: MaintenanceFindings,
   end: number,
   nowMs: number,
 ): Promise<void> {
@@ -51,12 +56,12 @@ export async function verifySegments(
     const bytes = await getIfPresent(objects, segment.key);
     left.bytes -= bytes?.length ?? 0;
     // A missing segment is not counted as damage here: the next listing shows whether it was pruned or leaves a gap.
-    return bytes === undefined || (await isIntact(segment, bytes));
+    return bytes === undefined || (await isSegmentIntact(segment, bytes));
   };
   const verify = async (segment: Segment): Promise<void> => {
     left.segments--;
     const onFailure = (error: unknown): void => rethrowUnlessPersistent(findings, segment.key, nowMs, error);
-    if (await persistentRead(objects, () => read(segment), onFailure)) delete findings.damaged[segment.key];
+    if (await readWithRetries(objects, () => read(segment), onFailure)) delete findings.damaged[segment.key];
     else findings.damaged[segment.key] = segment.last;
     findings.verifiedThrough = Math.max(findings.verifiedThrough, segment.last);
   };
@@ -79,7 +84,10 @@ export async function verifySegments(
   if (verifiedThrough === 0 || unreadBelow > 0) findings.sweep = { ...begun, below: unreadBelow };
   else if (sweep.below > 0 && hasPassed(sweep.continuedMs, readBudget.periodMs))
     findings.sweep = { ...sweep, continuedMs: nowMs, below: await verifyBetween(1, sweep.below) };
-  else if (sweep.below === 0 && hasPassed(sweep.begunMs, isSmall ? readBudget.periodMs : sweepEveryMs))
+  else if (
+    sweep.below === 0 &&
+    hasPassed(sweep.begunMs, isSmall ? readBudget.periodMs : largeArchiveSweepEveryMs)
+  )
     findings.sweep = { ...begun, below: await verifyBetween(1, verifiedThrough + 1) };
 }
 
@@ -112,16 +120,16 @@ async function newestSegments(
  */
 export async function verifyCopies(
   objects: MarketObjects,
-  findings: Findings,
+  findings: MaintenanceFindings,
   nowMs: number,
 ): ReturnType<typeof listCopies> {
   const listed = await listCopies(objects);
   const { damaged, verifiedCopy } = findings;
   const copies = listed.copies.filter(hasAllParts).reverse();
   const isSound = (copy: FullCopy): Promise<boolean | undefined> =>
-    persistentRead(
+    readWithRetries(
       objects,
-      async () => (await damageOfCopy(objects, copy)) === undefined,
+      async () => (await findCopyDamage(objects, copy)) === undefined,
       (error) => rethrowUnlessPersistent(findings, copy.folder, nowMs, error),
     );
   if (findings.survey === undefined)

@@ -14,9 +14,12 @@ export type Environment = Readonly<Record<string, string | undefined>>;
  * name no source, or give only one of an access key's id and secret. Amazon's providers read `process.env`, not
  * `environment`.
  */
-export function credentialSource(environment: Environment, region: string): CredentialSource | undefined {
+export function chooseCredentialSource(
+  environment: Environment,
+  region: string,
+): CredentialSource | undefined {
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_PROFILE: profile } = environment;
-  if (id || secret) return id && secret ? accessKey(environment) : undefined;
+  if (id || secret) return id && secret ? accessKeySource(environment) : undefined;
   const clientConfig = { region, requestHandler: { requestTimeout: 5_000, throwOnRequestTimeout: true } };
   if (profile) {
     const options = { profile, ignoreCache: true, parentClientConfig: clientConfig };
@@ -50,7 +53,7 @@ export function credentialSource(environment: Environment, region: string): Cred
  * A credential source for an access key given in environment variables. A value that came from a file is read again
  * whenever the credentials are renewed. While that file is missing or empty, its last value is used.
  */
-function accessKey(environment: Environment): CredentialSource {
+function accessKeySource(environment: Environment): CredentialSource {
   const values = { ...environment };
   const read = async (name: string): Promise<string> => {
     const path = environment[sourceFileVariable(name)];

@@ -12,17 +12,17 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as settled } from "node:timers/promises";
 import { Credentials } from "./credentials.ts";
-import { bucketOf, openArchive } from "./location.ts";
+import { openArchive, parseBucket } from "./location.ts";
 import { MockS3 } from "./mock-s3.test-support.ts";
 
 const hourMs = 3_600_000;
-const role = "arn:aws:iam::123456789012:role/shop";
+const roleArn = "arn:aws:iam::123456789012:role/shop";
 
 /**
  * Starts a local fake of AWS STS and of the credential services for containers and EC2 instances. It issues the session
  * tokens `token-1`, `token-2` and so on.
  */
-async function startIssuer(t: TestContext): Promise<string> {
+async function startCredentialIssuer(t: TestContext): Promise<string> {
   let issued = 0;
   const server = createServer(({ method, url = "" }, response) => {
     if (url.endsWith("/api/token") || url.endsWith("/security-credentials/")) return response.end("shop");
@@ -43,10 +43,10 @@ async function startIssuer(t: TestContext): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-type Variables = (issuer: string, tokenFile: string) => Readonly<Record<string, string>>;
+type EnvironmentBuilder = (issuer: string, tokenFile: string) => Readonly<Record<string, string>>;
 
-async function start(t: TestContext, variables: Variables) {
-  const [s3, issuer, original] = [await MockS3.start(), await startIssuer(t), process.env];
+async function startMocksAndArchive(t: TestContext, variables: EnvironmentBuilder) {
+  const [s3, issuer, original] = [await MockS3.start(), await startCredentialIssuer(t), process.env];
   const home = mkdtempSync(join(tmpdir(), "bazaar-test-"));
   t.after(() => {
     process.env = original;
@@ -55,7 +55,7 @@ async function start(t: TestContext, variables: Variables) {
   });
   const [tokenFile, config] = [join(home, "token"), join(home, "config")];
   writeFileSync(tokenFile, "identity");
-  writeFileSync(config, `[profile shop]\nrole_arn = ${role}\nweb_identity_token_file = ${tokenFile}\n`);
+  writeFileSync(config, `[profile shop]\nrole_arn = ${roleArn}\nweb_identity_token_file = ${tokenFile}\n`);
   process.env = {
     HOME: home,
     AWS_CONFIG_FILE: config,
@@ -68,16 +68,16 @@ async function start(t: TestContext, variables: Variables) {
   return { s3, objects: openArchive("s3://shop", process.env) };
 }
 
-const sources: Readonly<Record<string, Variables>> = {
+const environmentsBySource: Readonly<Record<string, EnvironmentBuilder>> = {
   "a profile": () => ({ AWS_PROFILE: "shop" }),
-  "a service account": (_, tokenFile) => ({ AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile, AWS_ROLE_ARN: role }),
+  "a service account": (_, tokenFile) => ({ AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile, AWS_ROLE_ARN: roleArn }),
   "a container": (issuer) => ({ AWS_CONTAINER_CREDENTIALS_FULL_URI: issuer }),
   "an instance": () => ({ AWS_EC2_METADATA_DISABLED: "false" }),
 };
 
-for (const [name, variables] of Object.entries(sources)) {
+for (const [name, variables] of Object.entries(environmentsBySource)) {
   test(`S3 credentials obtained from ${name} are cached, and renewed when S3 rejects them`, async (t) => {
-    const { s3, objects } = await start(t, variables);
+    const { s3, objects } = await startMocksAndArchive(t, variables);
     s3.fault = () =>
       s3.requests.length === 2 ? { kind: "refused", status: 400, code: "ExpiredToken" } : undefined;
     await objects.folders();
@@ -91,10 +91,10 @@ for (const [name, variables] of Object.entries(sources)) {
 
 test("a misspelt AWS profile or an incomplete access key is an error, and does not fall back to the EC2 instance's role", async (t) => {
   const instance = { AWS_EC2_METADATA_DISABLED: "false" };
-  const { objects } = await start(t, () => ({ ...instance, AWS_PROFILE: "shpo" }));
+  const { objects } = await startMocksAndArchive(t, () => ({ ...instance, AWS_PROFILE: "shpo" }));
   await assert.rejects(objects.folders(), /no credentials for S3 from AWS_PROFILE: .*shpo/);
   assert.throws(
-    () => bucketOf("s3://shop", { ...instance, AWS_ACCESS_KEY_ID: "id" }),
+    () => parseBucket("s3://shop", { ...instance, AWS_ACCESS_KEY_ID: "id" }),
     /AWS_SECRET_ACCESS_KEY/,
   );
 });

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ArchiveFailure } from "./objects.ts";
 
-interface Keys {
+interface AwsKeys {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken?: string;
@@ -12,20 +12,20 @@ interface Keys {
 export interface CredentialSource {
   /** How error messages refer to this source of credentials. */
   readonly name: string;
-  load(): Promise<Keys>;
+  load(): Promise<AwsKeys>;
 }
 
 /**
  * The interval at which permanent credentials are reloaded, and at which a failed renewal is retried. Temporary
  * credentials are instead renewed after half their lifetime.
  */
-const renewMs = 60_000;
-const timeoutMs = 20_000;
+const renewIntervalMs = 60_000;
+const loadTimeoutMs = 20_000;
 
 export class Credentials {
   readonly #source: CredentialSource;
-  #keys: Keys | undefined;
-  #loading: Promise<Keys> | undefined;
+  #cachedKeys: AwsKeys | undefined;
+  #pendingLoad: Promise<AwsKeys> | undefined;
   #renewAtMs = 0;
 
   constructor(source: CredentialSource) {
@@ -33,8 +33,8 @@ export class Credentials {
   }
 
   /** Returns the current credentials. Rejects with `ArchiveFailure` if none can be obtained. */
-  async current(): Promise<Keys> {
-    const keys = this.#keys;
+  async current(): Promise<AwsKeys> {
+    const keys = this.#cachedKeys;
     if (keys === undefined || (keys.expiration && keys.expiration.getTime() <= Date.now()))
       return await this.#renew();
     if (Date.now() >= this.#renewAtMs) this.#renew().catch(() => {});
@@ -43,23 +43,23 @@ export class Credentials {
 
   /** Call this when the server has rejected the credentials, so that they are renewed. */
   invalidate(): void {
-    this.#keys = undefined;
+    this.#cachedKeys = undefined;
   }
 
-  #renew(): Promise<Keys> {
-    this.#loading ??= this.#load().finally(() => {
-      this.#loading = undefined;
+  #renew(): Promise<AwsKeys> {
+    this.#pendingLoad ??= this.#load().finally(() => {
+      this.#pendingLoad = undefined;
     });
-    return this.#loading;
+    return this.#pendingLoad;
   }
 
-  async #load(): Promise<Keys> {
-    this.#renewAtMs = Date.now() + renewMs;
+  async #load(): Promise<AwsKeys> {
+    this.#renewAtMs = Date.now() + renewIntervalMs;
     try {
-      const keys = await Promise.race([this.#source.load(), sleep(timeoutMs, undefined, { ref: false })]);
-      if (keys === undefined) throw new Error(`no answer in ${timeoutMs / 1_000} s`);
+      const keys = await Promise.race([this.#source.load(), sleep(loadTimeoutMs, undefined, { ref: false })]);
+      if (keys === undefined) throw new Error(`no answer in ${loadTimeoutMs / 1_000} s`);
       if (keys.expiration) this.#renewAtMs = (Date.now() + keys.expiration.getTime()) / 2;
-      this.#keys = keys;
+      this.#cachedKeys = keys;
       return keys;
     } catch (error) {
       throw new ArchiveFailure(

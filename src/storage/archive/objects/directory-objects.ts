@@ -17,11 +17,11 @@ import {
   stat,
 } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { systemCode } from "../../../lib/failure.ts";
-import { ArchiveFailure, type FailureReason, type Objects } from "./objects.ts";
+import { systemErrorCode } from "../../../lib/failure.ts";
+import { ArchiveFailure, type FailureReason, type ObjectStorage } from "./objects.ts";
 
 /** Only the owner gets access, because an archive contains customer data and the market's secret. */
-const modes = { file: 0o600, directory: 0o700 } as const;
+const permissionModes = { file: 0o600, directory: 0o700 } as const;
 
 const reasonsByErrorCode: Readonly<Record<string, FailureReason>> = {
   ENOENT: "missing",
@@ -31,7 +31,7 @@ const reasonsByErrorCode: Readonly<Record<string, FailureReason>> = {
 };
 
 function throwArchiveFailure(error: unknown): never {
-  const code = systemCode(error);
+  const code = systemErrorCode(error);
   if (error instanceof ArchiveFailure || code === undefined) throw error;
   throw new ArchiveFailure((error as Error).message, error, reasonsByErrorCode[code]);
 }
@@ -42,7 +42,7 @@ async function syncDirectory(path: string): Promise<void> {
     await handle.sync();
   } catch (error) {
     // Some network file systems cannot sync a directory.
-    if (systemCode(error) !== "EINVAL") throw error;
+    if (systemErrorCode(error) !== "EINVAL") throw error;
   } finally {
     await handle.close();
   }
@@ -57,7 +57,7 @@ async function writeAndClose(handle: FileHandle, bytes: Uint8Array): Promise<voi
   }
 }
 
-export class DirectoryObjects implements Objects {
+export class DirectoryObjects implements ObjectStorage {
   readonly #root: string;
 
   /** This class never creates the directory `root`: if it is missing, its volume is probably not mounted. */
@@ -88,7 +88,7 @@ export class DirectoryObjects implements Objects {
    * the objects around them.
    */
   async *list(folder: string, after = ""): AsyncGenerator<string> {
-    for (const name of await this.#names(folder)) {
+    for (const name of await this.#listNames(folder)) {
       const key = folder + name;
       if (!name.endsWith("/")) {
         if (key > after) yield key;
@@ -97,16 +97,16 @@ export class DirectoryObjects implements Objects {
   }
 
   async folders(): Promise<readonly string[]> {
-    return (await this.#names("")).filter((name) => name.endsWith("/")).map((name) => name.slice(0, -1));
+    return (await this.#listNames("")).filter((name) => name.endsWith("/")).map((name) => name.slice(0, -1));
   }
 
   /** The names in a folder, in ascending order. Names of subfolders end with `/`. */
-  async #names(folder: string): Promise<readonly string[]> {
+  async #listNames(folder: string): Promise<readonly string[]> {
     try {
       const entries = await readdir(join(this.#root, folder), { withFileTypes: true });
       return entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name)).sort();
     } catch (error) {
-      if (systemCode(error) !== "ENOENT") throwArchiveFailure(error);
+      if (systemErrorCode(error) !== "ENOENT") throwArchiveFailure(error);
       await this.#requireRoot();
       return [];
     }
@@ -117,9 +117,9 @@ export class DirectoryObjects implements Objects {
     try {
       await stat(this.#root);
     } catch (error) {
-      if (systemCode(error) !== "ENOENT") throwArchiveFailure(error);
+      if (systemErrorCode(error) !== "ENOENT") throwArchiveFailure(error);
       const parent = dirname(this.#root);
-      const code = await access(parent, constants.W_OK).catch(systemCode);
+      const code = await access(parent, constants.W_OK).catch(systemErrorCode);
       if (code !== "EROFS" && code !== "EACCES") {
         const message = `${this.#root} does not exist: mount its volume, or create the directory if the volume is new`;
         throw new ArchiveFailure(message, error, "missing");
@@ -136,11 +136,11 @@ export class DirectoryObjects implements Objects {
   async #put(key: string, bytes: Uint8Array): Promise<void> {
     const path = join(this.#root, key);
     const temporary = `${path}.${randomBytes(4).toString("hex")}.part`;
-    const handle = await open(temporary, "wx", modes.file).catch(async (error: unknown) => {
-      if (systemCode(error) !== "ENOENT") throw error;
+    const handle = await open(temporary, "wx", permissionModes.file).catch(async (error: unknown) => {
+      if (systemErrorCode(error) !== "ENOENT") throw error;
       await this.#requireRoot();
       await this.#makeFolders(dirname(key));
-      return open(temporary, "wx", modes.file);
+      return open(temporary, "wx", permissionModes.file);
     });
     try {
       await writeAndClose(handle, bytes);
@@ -156,10 +156,10 @@ export class DirectoryObjects implements Objects {
     let parent = this.#root;
     for (const name of folder.split("/")) {
       try {
-        await mkdir(join(parent, name), modes.directory);
+        await mkdir(join(parent, name), permissionModes.directory);
         await syncDirectory(parent);
       } catch (error) {
-        if (systemCode(error) !== "EEXIST") throw error;
+        if (systemErrorCode(error) !== "EEXIST") throw error;
       }
       parent = join(parent, name);
     }

@@ -8,8 +8,8 @@
 import { randomBytes } from "node:crypto";
 import type { BackupOutput } from "../../backup/backup-writer.ts";
 import { BackupDamaged, type BackupFile, readChunks } from "../../backup/chunks.ts";
-import { ArchiveFailure, getIfPresent, keysOf, type MarketObjects, putVerified } from "./objects.ts";
-import { Pruned } from "./pruned.ts";
+import { ArchiveFailure, getIfPresent, listKeys, type MarketObjects, putVerified } from "./objects.ts";
+import { ObjectPruned } from "./pruned.ts";
 
 const partBytes = 8 * 1024 * 1024;
 const heartbeatMs = 10_000;
@@ -39,7 +39,7 @@ export const hasAllParts = ({ folder, keys, bytes }: Omit<FullCopy, "index" | "a
 export async function listCopies(
   objects: MarketObjects,
 ): Promise<{ readonly copies: readonly FullCopy[]; readonly unfinished: readonly CopyFolder[] }> {
-  const all = await keysOf(objects, "copies/");
+  const all = await listKeys(objects, "copies/");
   const copies: FullCopy[] = [];
   const unfinished: CopyFolder[] = [];
   for (const [folder, keys] of Map.groupBy(all, (key) => /^copies\/\d+-\w+\//.exec(key)?.[0])) {
@@ -71,7 +71,7 @@ async function readPart(
   const { copies } = await listCopies(objects);
   // Pruning deletes a copy's `done-` marker before its parts, so a pruned copy is no longer listed as complete.
   const isPruned = copies.every((copy) => copy.folder !== folder) && index <= (copies.at(-1)?.index ?? -1);
-  throw isPruned ? new Pruned(folder) : new BackupDamaged("A part of the full copy is missing.");
+  throw isPruned ? new ObjectPruned(folder) : new BackupDamaged("A part of the full copy is missing.");
 }
 
 /** Presents the parts of a full copy as one backup file, which should be read sequentially. */
@@ -92,7 +92,7 @@ export function openCopyAsFile(objects: MarketObjects, copy: FullCopy): BackupFi
 }
 
 /** Reads the entire copy, and returns a description of its damage, if any. */
-export async function damageOfCopy(objects: MarketObjects, copy: FullCopy): Promise<string | undefined> {
+export async function findCopyDamage(objects: MarketObjects, copy: FullCopy): Promise<string | undefined> {
   try {
     for await (const _ of readChunks(openCopyAsFile(objects, copy)));
     return undefined;
@@ -102,76 +102,76 @@ export async function damageOfCopy(objects: MarketObjects, copy: FullCopy): Prom
   }
 }
 
-export class CopyOutput implements BackupOutput {
+export class FullCopyWriter implements BackupOutput {
   readonly #objects: MarketObjects;
   readonly #folder = `copies/${Date.now()}-${randomBytes(4).toString("hex")}/`;
-  readonly #part = Buffer.alloc(partBytes);
-  readonly #timer: NodeJS.Timeout;
-  #announcing: Promise<unknown> = Promise.resolve();
-  #bytes = 0;
+  readonly #partBuffer = Buffer.alloc(partBytes);
+  readonly #heartbeatTimer: NodeJS.Timeout;
+  #pendingHeartbeat: Promise<unknown> = Promise.resolve();
+  #bytesWritten = 0;
 
   constructor(objects: MarketObjects) {
     this.#objects = objects;
     const announce = (): void => {
       // Ignore a failed heartbeat write. At worst, another replica also takes a full copy.
       const put = (): Promise<void> => objects.put(`${this.#folder}alive-${Date.now()}`, new Uint8Array(0));
-      this.#announcing = this.#announcing.then(put).catch(() => {});
+      this.#pendingHeartbeat = this.#pendingHeartbeat.then(put).catch(() => {});
     };
     announce();
-    this.#timer = setInterval(announce, heartbeatMs);
+    this.#heartbeatTimer = setInterval(announce, heartbeatMs);
   }
 
   async write(bytes: Uint8Array): Promise<void> {
     for (let from = 0; from < bytes.length; ) {
       const copied = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).copy(
-        this.#part,
-        this.#bytes % partBytes,
+        this.#partBuffer,
+        this.#bytesWritten % partBytes,
         from,
       );
       from += copied;
-      this.#bytes += copied;
-      if (this.#bytes % partBytes === 0) await this.#putPart(partBytes);
+      this.#bytesWritten += copied;
+      if (this.#bytesWritten % partBytes === 0) await this.#putPart(partBytes);
     }
   }
 
   async restart(): Promise<void> {
-    this.#bytes = 0;
-    await deleteCopy(this.#objects, { keys: await this.#keys("part-") });
+    this.#bytesWritten = 0;
+    await deleteCopy(this.#objects, { keys: await this.#listKeys("part-") });
   }
 
   /** Marks the full copy as complete. `index` is the index of the last log entry that it includes. */
   async finish(index: number): Promise<void> {
-    const [folder, bytes] = [this.#folder, this.#bytes];
+    const [folder, bytes] = [this.#folder, this.#bytesWritten];
     if (bytes % partBytes > 0) await this.#putPart(bytes % partBytes);
-    if (!hasAllParts({ folder, bytes, keys: await this.#keys("part-") }))
+    if (!hasAllParts({ folder, bytes, keys: await this.#listKeys("part-") }))
       throw new ArchiveFailure("parts of the full copy were deleted while it was written");
     await putVerified(this.#objects, `${folder}done-${index}-${Date.now()}-${bytes}`, new Uint8Array(0));
-    await this.#end("alive-");
+    await this.#stopAndDelete("alive-");
   }
 
   discard(): Promise<void> {
-    return this.#end("");
+    return this.#stopAndDelete("");
   }
 
   /**
    * Stops the heartbeat, and deletes this copy's objects whose names begin with `prefix`. If that fails, a later
    * maintenance run deletes them.
    */
-  async #end(prefix: string): Promise<void> {
-    clearInterval(this.#timer);
-    await this.#announcing;
-    await this.#keys(prefix)
+  async #stopAndDelete(prefix: string): Promise<void> {
+    clearInterval(this.#heartbeatTimer);
+    await this.#pendingHeartbeat;
+    await this.#listKeys(prefix)
       .then((keys) => deleteCopy(this.#objects, { keys }))
       .catch(() => {});
   }
 
-  async #keys(prefix: string): Promise<readonly string[]> {
-    const keys = await keysOf(this.#objects, this.#folder);
+  async #listKeys(prefix: string): Promise<readonly string[]> {
+    const keys = await listKeys(this.#objects, this.#folder);
     return keys.filter((key) => key.startsWith(this.#folder + prefix));
   }
 
   #putPart(length: number): Promise<void> {
-    const key = partKey(this.#folder, Math.floor((this.#bytes - 1) / partBytes));
-    return putVerified(this.#objects, key, this.#part.subarray(0, length));
+    const key = partKey(this.#folder, Math.floor((this.#bytesWritten - 1) / partBytes));
+    return putVerified(this.#objects, key, this.#partBuffer.subarray(0, length));
   }
 }

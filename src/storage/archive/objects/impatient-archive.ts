@@ -1,7 +1,7 @@
 /** Opens an archive with short timeouts, so that a starting market does not wait long for an archive that is down. */
 import { within } from "../../../lib/waiting.ts";
 import { isUrl, openArchive } from "./location.ts";
-import { ArchiveFailure, type Objects } from "./objects.ts";
+import { ArchiveFailure, type ObjectStorage } from "./objects.ts";
 
 /** An S3 server or a mounted volume that does not answer for this long counts as unreachable. */
 const responseTimeoutMs = 10_000;
@@ -9,14 +9,14 @@ const responseTimeoutMs = 10_000;
  * Retry for a few seconds, so that a brief failure of S3 does not make the market start without being compared with its
  * archive.
  */
-const retries = { forMs: 4_000, attempts: 1 } as const;
+const startupRetries = { forMs: 4_000, attempts: 1 } as const;
 
 /**
  * Opens an archive with short timeouts. After one request has timed out, all further requests fail at once. Throws
  * `CommandFailure` if the location or the environment variables are invalid.
  */
-export function openArchiveWithTimeout(location: string): Objects {
-  const storage = openArchive(location, process.env, retries);
+export function openArchiveWithTimeout(location: string): ObjectStorage {
+  const storage = openArchive(location, process.env, startupRetries);
   let isSilent = false;
   let previous: Promise<unknown> = Promise.resolve();
   const inTime = <Result>(request: () => Promise<Result>): Promise<Result> => {

@@ -5,17 +5,17 @@
 import { resolve } from "node:path";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { quoteForMessage } from "../../../lib/command-line/flags.ts";
-import { credentialSource, type Environment } from "./credential-sources.ts";
+import { chooseCredentialSource, type Environment } from "./credential-sources.ts";
 import { DirectoryObjects } from "./directory-objects.ts";
-import type { Objects } from "./objects.ts";
-import { type Bucket, quickRetries, type Retries } from "./s3-client.ts";
+import type { ObjectStorage } from "./objects.ts";
+import { type Bucket, quickRetries, type RetryPolicy } from "./s3-client.ts";
 import { S3Objects } from "./s3-objects.ts";
 
 /**
  * The retry policy for restoring or checking an archive. It keeps retrying for a minute, because one failed request
  * among thousands would abort the whole run.
  */
-export const restoreRetries: Retries = {
+export const restoreRetries: RetryPolicy = {
   forMs: 60_000,
   attempts: 3,
   onDelay: (problem) => process.stderr.write(`Warning: ${problem}; trying again for about a minute\n`),
@@ -30,14 +30,14 @@ export const isUrl = (location: string): boolean => /^[a-z][a-z0-9+]*:\/\//i.tes
 export function openArchive(
   location: string,
   environment: Environment,
-  retries: Retries = quickRetries,
-): Objects {
+  retries: RetryPolicy = quickRetries,
+): ObjectStorage {
   return isUrl(location)
-    ? new S3Objects(bucketOf(location, environment), retries)
+    ? new S3Objects(parseBucket(location, environment), retries)
     : new DirectoryObjects(resolve(location));
 }
 
-export function bucketOf(location: string, environment: Environment): Bucket {
+export function parseBucket(location: string, environment: Environment): Bucket {
   const [, name, path = ""] = /^s3:\/\/([\w.-]+)((?:\/\w[\w.=-]*)*)\/?$/.exec(location) ?? [];
   if (name === undefined) {
     throw usageFailure(
@@ -48,7 +48,7 @@ export function bucketOf(location: string, environment: Environment): Bucket {
   const region = environment.AWS_REGION || environment.AWS_DEFAULT_REGION || "us-east-1";
   if (!/^[\w-]+$/.test(region))
     throw usageFailure(`AWS_REGION must be a name such as eu-central-1, not ${quoteForMessage(region)}.`);
-  const credentials = credentialSource(environment, region);
+  const credentials = chooseCredentialSource(environment, region);
   if (credentials === undefined) {
     throw usageFailure(
       `The archive ${location} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`,

@@ -26,7 +26,10 @@ export type S3Fault =
 type Reply = readonly [status: number, body: Uint8Array | string];
 
 const pageSize = 1_000;
-const error = (status: number, code = "SlowDown"): Reply => [status, `<Error><Code>${code}</Code></Error>`];
+const errorReply = (status: number, code = "SlowDown"): Reply => [
+  status,
+  `<Error><Code>${code}</Code></Error>`,
+];
 
 export class MockS3 {
   /** The objects by key. The bucket's name is ignored. */
@@ -79,12 +82,12 @@ export class MockS3 {
   }
 
   #reply({ method, key }: S3Request, query: URLSearchParams, sent: Buffer, fault?: S3Fault): Reply {
-    if (fault?.kind === "refused") return error(fault.status, fault.code);
-    if (method === "LIST") return [200, this.#page(key, query)];
+    if (fault?.kind === "refused") return errorReply(fault.status, fault.code);
+    if (method === "LIST") return [200, this.#listPageXml(key, query)];
     if (method === "GET") {
       const bytes = this.stored.get(key);
       if (bytes !== undefined) return [200, bytes];
-      return this.hidesMissingKeys ? error(403, "AccessDenied") : error(404, "NoSuchKey");
+      return this.hidesMissingKeys ? errorReply(403, "AccessDenied") : errorReply(404, "NoSuchKey");
     }
     if (method === "DELETE") this.stored.delete(key);
     else if (fault?.kind !== "lost")
@@ -92,7 +95,7 @@ export class MockS3 {
     return [method === "DELETE" ? 204 : 200, ""];
   }
 
-  #page(prefix: string, query: URLSearchParams): string {
+  #listPageXml(prefix: string, query: URLSearchParams): string {
     const after = query.get("continuation-token") ?? query.get("start-after") ?? "";
     const folderOf = (key: string): string => key.slice(0, key.indexOf("/", prefix.length) + 1) || key;
     const keys = [...this.stored.keys()].filter((key) => key.startsWith(prefix));

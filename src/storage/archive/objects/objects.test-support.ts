@@ -1,19 +1,19 @@
 /**
- * The conformance tests for the `Objects` interface. They are run against every implementation of the archive's
+ * The conformance tests for the `ObjectStorage` interface. They are run against every implementation of the archive's
  * storage.
  */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import type { TestContext } from "node:test";
-import { ArchiveFailure, keysOf, type Objects } from "./objects.ts";
+import { ArchiveFailure, listKeys, type ObjectStorage } from "./objects.ts";
 
 /** Runs the conformance tests on `objects`, which must be empty. `many` is the number of keys in the longest listing. */
-export async function testObjects(t: TestContext, objects: Objects, many: number): Promise<void> {
+export async function testObjectStorage(t: TestContext, objects: ObjectStorage, many: number): Promise<void> {
   const none = new Uint8Array(0);
   await t.test(
     "an empty archive storage lists no keys or folders, and reports an object as missing",
     async () => {
-      assert.deepEqual([await keysOf(objects, "a/"), await objects.folders()], [[], []]);
+      assert.deepEqual([await listKeys(objects, "a/"), await objects.folders()], [[], []]);
       await assert.rejects(objects.get("a/missing"), { isMissing: true });
       await objects.delete("a/missing");
     },
@@ -26,7 +26,7 @@ export async function testObjects(t: TestContext, objects: Objects, many: number
         await objects.put("a/b/c.gz", bytes);
         assert.ok(Buffer.from(await objects.get("a/b/c.gz")).equals(bytes));
       }
-      assert.deepEqual([await keysOf(objects, "a/"), await objects.folders()], [["a/b/c.gz"], ["a"]]);
+      assert.deepEqual([await listKeys(objects, "a/"), await objects.folders()], [["a/b/c.gz"], ["a"]]);
     },
   );
 
@@ -37,7 +37,7 @@ export async function testObjects(t: TestContext, objects: Objects, many: number
     "object keys are listed in ascending order across folders, and a listing can start after any key",
     async () => {
       for (const key of keys.toReversed()) await objects.put(key, none);
-      assert.deepEqual(await keysOf(objects, "m/log/"), keys);
+      assert.deepEqual(await listKeys(objects, "m/log/"), keys);
       for (const after of [
         "m/log/000/0/00009",
         "m/log/000/0/00009-x.gz",
@@ -46,7 +46,7 @@ export async function testObjects(t: TestContext, objects: Objects, many: number
         "m/",
       ]) {
         const later = keys.filter((key) => key > after);
-        assert.deepEqual(await keysOf(objects, "m/log/", after), later, after);
+        assert.deepEqual(await listKeys(objects, "m/log/", after), later, after);
       }
     },
   );
@@ -54,13 +54,13 @@ export async function testObjects(t: TestContext, objects: Objects, many: number
   await t.test("a listing of object keys skips folders whose objects were all deleted", async () => {
     const kept = keys.slice(-3);
     for (const key of keys.slice(0, -3)) await objects.delete(key);
-    assert.deepEqual(await keysOf(objects, "m/log/"), kept);
-    assert.deepEqual(await keysOf(objects, "m/log/", keys[12]), kept);
+    assert.deepEqual(await listKeys(objects, "m/log/"), kept);
+    assert.deepEqual(await listKeys(objects, "m/log/", keys[12]), kept);
   });
 }
 
 /** An object storage in memory, for tests of the code that uses one. */
-export class MemoryObjects implements Omit<Objects, "folders"> {
+export class MemoryObjects implements Omit<ObjectStorage, "folders"> {
   readonly stored = new Map<string, Uint8Array>();
 
   async put(key: string, bytes: Uint8Array): Promise<void> {

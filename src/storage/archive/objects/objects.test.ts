@@ -7,22 +7,22 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { runUnprivileged } from "../../../lib/unprivileged.test-support.ts";
 import { DirectoryObjects } from "./directory-objects.ts";
-import { bucketOf, openArchive, restoreRetries } from "./location.ts";
-import { testObjects } from "./objects.test-support.ts";
-import { ArchiveFailure, keysOf } from "./objects.ts";
+import { openArchive, parseBucket, restoreRetries } from "./location.ts";
+import { testObjectStorage } from "./objects.test-support.ts";
+import { ArchiveFailure, listKeys } from "./objects.ts";
 
-const keys = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" };
+const accessKeyVariables = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" };
 
 test("a local directory passes the conformance tests for archive storage", async (t) => {
   const root = mkdtempSync(join(tmpdir(), "bazaar-test-"));
   t.after(() => rmSync(root, { recursive: true, force: true }));
   const objects = new DirectoryObjects(root);
-  await testObjects(t, objects, 35);
+  await testObjectStorage(t, objects, 35);
   assert.equal(statSync(join(root, "a/b/c.gz")).mode & 0o077, 0);
 
   rmSync(root, { recursive: true });
   await assert.rejects(objects.put("a/b", new Uint8Array(1)), ArchiveFailure);
-  await assert.rejects(keysOf(objects, "a/"), ArchiveFailure);
+  await assert.rejects(listKeys(objects, "a/"), ArchiveFailure);
   assert.equal(existsSync(root), false, "a missing volume is not replaced by a local directory");
 });
 
@@ -41,7 +41,7 @@ test("if the archive directory cannot be created or written, the error says why"
 
 test("a bucket's URL is derived from the s3:// location and the AWS environment variables", () => {
   const place = (location: string, more = {}) => {
-    const { url, prefix } = bucketOf(location, { ...keys, ...more });
+    const { url, prefix } = parseBucket(location, { ...accessKeyVariables, ...more });
     return `${url} ${prefix}`;
   };
   assert.equal(place("s3://shop"), "https://shop.s3.us-east-1.amazonaws.com/ ");
@@ -68,7 +68,7 @@ test("a bucket's URL is derived from the s3:// location and the AWS environment 
   assert.throws(() => styled("host", ""), /must be auto, path or virtual/);
   for (const wrong of ["s3://", "s3://shop/../x", "s3://shop/a b", "gs://shop", "s3://id:hidden@shop"])
     assert.throws(() => place(wrong), /^(?!.*hidden).*must be a directory or s3:/, wrong);
-  assert.throws(() => bucketOf("s3://shop", {}), /needs AWS_ACCESS_KEY_ID/);
+  assert.throws(() => parseBucket("s3://shop", {}), /needs AWS_ACCESS_KEY_ID/);
   assert.throws(() => place("s3://shop", { AWS_ENDPOINT_URL: "s3.example" }), /AWS_ENDPOINT_URL must/);
 });
 
@@ -90,9 +90,13 @@ test("the S3 client handles throttling, empty listing pages, non-S3 replies and 
   await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
   t.after(() => server.close());
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const objects = openArchive("s3://shop/x", { ...keys, AWS_ENDPOINT_URL: endpoint }, restoreRetries);
-  assert.deepEqual(await keysOf(objects, "log/"), ["log/1"]);
+  const objects = openArchive(
+    "s3://shop/x",
+    { ...accessKeyVariables, AWS_ENDPOINT_URL: endpoint },
+    restoreRetries,
+  );
+  assert.deepEqual(await listKeys(objects, "log/"), ["log/1"]);
   assert.deepEqual(tokens, [null, null, "a&b+="]);
-  await assert.rejects(keysOf(objects, "log/"), /does not answer as S3 does/);
+  await assert.rejects(listKeys(objects, "log/"), /does not answer as S3 does/);
   await assert.rejects(objects.get("log/1"), /301 PermanentRedirect: Elsewhere; set AWS_REGION=eu-north-1/);
 });

@@ -5,7 +5,7 @@
  */
 import { OperatingFailure } from "../../../lib/failure.ts";
 
-export interface Objects {
+export interface ObjectStorage {
   /**
    * Stores an object, and resolves when it is durable. Readers see the whole object or none. Replaces an object with
    * the same key.
@@ -45,7 +45,7 @@ export class ArchiveFailure extends OperatingFailure {
 }
 
 /** Returns a view of the objects below `folder`, with keys relative to that folder. */
-export function objectsInFolder(objects: Objects, folder: string): Omit<Objects, "folders"> {
+export function objectsInFolder(objects: ObjectStorage, folder: string): Omit<ObjectStorage, "folders"> {
   return {
     put: (key, bytes) => objects.put(folder + key, bytes),
     get: (key) => objects.get(folder + key),
@@ -60,7 +60,10 @@ export function objectsInFolder(objects: Objects, folder: string): Omit<Objects,
 export type MarketObjects = ReturnType<typeof objectsInFolder>;
 
 /** Reads an object. Returns `undefined` if it does not exist. */
-export function getIfPresent(objects: Pick<Objects, "get">, key: string): Promise<Uint8Array | undefined> {
+export function getIfPresent(
+  objects: Pick<ObjectStorage, "get">,
+  key: string,
+): Promise<Uint8Array | undefined> {
   return objects.get(key).catch((error: unknown) => {
     if (error instanceof ArchiveFailure && error.isMissing) return undefined;
     throw error;
@@ -68,8 +71,8 @@ export function getIfPresent(objects: Pick<Objects, "get">, key: string): Promis
 }
 
 /** Whether the object exists, and has these bytes. */
-export async function isStored(
-  objects: Pick<Objects, "get">,
+export async function hasSameContent(
+  objects: Pick<ObjectStorage, "get">,
   key: string,
   bytes: Uint8Array,
 ): Promise<boolean> {
@@ -79,21 +82,21 @@ export async function isStored(
 
 /** Writes an object and reads it back. If the bytes differ, tries once more, and then throws `ArchiveFailure`. */
 export async function putVerified(
-  objects: Pick<Objects, "put" | "get">,
+  objects: Pick<ObjectStorage, "put" | "get">,
   key: string,
   bytes: Uint8Array,
 ): Promise<void> {
   for (let attempt = 0; attempt < 2; attempt++) {
     await objects.put(key, bytes);
-    if (await isStored(objects, key, bytes)) return;
+    if (await hasSameContent(objects, key, bytes)) return;
   }
   throw new ArchiveFailure(
     `${key} was written twice, but was missing or different each time it was read back`,
   );
 }
 
-export async function keysOf(
-  objects: Pick<Objects, "list">,
+export async function listKeys(
+  objects: Pick<ObjectStorage, "list">,
   folder: string,
   after?: string,
 ): Promise<string[]> {

@@ -1,13 +1,13 @@
 /** Handles objects that a running market prunes from its archive while a restore or a check is reading them. */
 import { ArchiveFailure } from "./objects.ts";
 
-const attempts = 5;
+const attemptsMax = 5;
 
 /**
  * The error for an archive object that was listed earlier but has been pruned since, because a newer full copy replaces
  * it.
  */
-export class Pruned extends ArchiveFailure {
+export class ObjectPruned extends ArchiveFailure {
   constructor(key: string) {
     super(
       `The running market deleted ${key} while the archive was being read, because it is older than --archive-keep.`,
@@ -26,7 +26,7 @@ export async function retryIfPruned<Result>(
     try {
       return await read();
     } catch (error) {
-      if (!(error instanceof Pruned) || attempt === attempts) throw error;
+      if (!(error instanceof ObjectPruned) || attempt === attemptsMax) throw error;
       say(`${error.message} Starting again.`);
     }
   }

@@ -17,7 +17,7 @@ export interface Bucket {
  * A retry policy. The client gives up only when `forMs` has passed and it has also made `attempts` attempts, because a
  * single timeout may use up all of `forMs`.
  */
-export interface Retries {
+export interface RetryPolicy {
   readonly forMs: number;
   readonly attempts: number;
   /** Called at most once per request, when it has been failing for two seconds and will be retried. */
@@ -25,23 +25,23 @@ export interface Retries {
 }
 
 /** The retry policy for a running market, which reports the failure and tries again by itself. */
-export const quickRetries: Retries = { forMs: 500, attempts: 1 };
+export const quickRetries: RetryPolicy = { forMs: 500, attempts: 1 };
 /**
  * The retry policy that replaces `quickRetries` when the server throttles a request, which is normal. Cloudflare R2
  * allows one write a second to an object, and several replicas may write the same object. S3 may answer the burst of
  * reads during verification with `SlowDown`.
  */
-const throttlingRetries: Retries = { forMs: 4_000, attempts: 1 };
+const throttlingRetries: RetryPolicy = { forMs: 4_000, attempts: 1 };
 
-const pauseMs = { first: 100, most: 5_000 } as const;
+const backoffMs = { first: 100, most: 5_000 } as const;
 const delayNoticeMs = 2_000;
 /**
  * The timeout of one attempt is `ms`, plus the time to transfer the request's bytes at the minimum rate `bytesPerMs`.
  */
-const timeout = { ms: 10_000, bytesPerMs: 100 } as const;
+const attemptTimeout = { ms: 10_000, bytesPerMs: 100 } as const;
 
-const transientCodes = /^(RequestTimeout|IncompleteBody|BadDigest|OperationAborted)$/;
-const credentialCodes =
+const transientErrorCodes = /^(RequestTimeout|IncompleteBody|BadDigest|OperationAborted)$/;
+const credentialErrorCodes =
   /^(ExpiredToken|TokenRefreshRequired|InvalidToken|InvalidAccessKeyId|SignatureDoesNotMatch)$/;
 const interruptionCodes = /ECONNRESET|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_SOCKET|Timeout/;
 
@@ -52,32 +52,32 @@ const interruptionCodes = /ECONNRESET|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_SOCKET|T
 export const xmlElementTexts = (xml: string, name: string): readonly string[] =>
   Array.from(xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, "g")), ([, text = ""]) => text);
 
-const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+const xmlEntities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
 export const unescapeXml = (text: string): string =>
-  text.replace(/&(\w+);/g, (all, name) => entities[name] ?? all);
+  text.replace(/&(\w+);/g, (all, name) => xmlEntities[name] ?? all);
 
-function reasonOf({ status, url }: Response, code: string): FailureReason {
+function classifyFailure({ status, url }: Response, code: string): FailureReason {
   // A 404 means that the object is missing, except for a list request (the only kind with a query string). There, the
   // 404 concerns the bucket or comes from a proxy.
   if (status === 404 && code !== "NoSuchBucket" && !url.includes("?")) return "missing";
-  return status === 401 || status === 403 || credentialCodes.test(code) ? "forbidden" : "unavailable";
+  return status === 401 || status === 403 || credentialErrorCodes.test(code) ? "forbidden" : "unavailable";
 }
 
 interface FailedAttempt {
   readonly failure: ArchiveFailure;
   /** The retry policy for this failure. Absent if another attempt would fail in the same way. */
-  readonly retries?: Retries;
+  readonly retries?: RetryPolicy;
   readonly rejectsCredentials?: boolean;
 }
 
 export class S3Client {
   readonly #bucket: Bucket;
-  readonly #retries: Retries;
+  readonly #retries: RetryPolicy;
   readonly #credentials: Credentials;
   #signer: { readonly keys: object; readonly client: AwsClient } | undefined;
   #hasAnswered = false;
 
-  constructor(bucket: Bucket, retries: Retries) {
+  constructor(bucket: Bucket, retries: RetryPolicy) {
     this.#bucket = bucket;
     this.#retries = retries;
     this.#credentials = new Credentials(bucket.credentials);
@@ -105,7 +105,7 @@ export class S3Client {
         onDelay?.(failure.message);
         onDelay = undefined;
       }
-      await sleep(Math.min(pauseMs.first * 2 ** (attempt - 1), pauseMs.most) * (1 - Math.random() / 2));
+      await sleep(Math.min(backoffMs.first * 2 ** (attempt - 1), backoffMs.most) * (1 - Math.random() / 2));
     }
   }
 
@@ -116,12 +116,12 @@ export class S3Client {
       if (this.#signer?.keys !== keys)
         this.#signer = { keys, client: new AwsClient({ ...keys, region, service: "s3" }) };
       const signed = await this.#signer.client.sign(url + path, request);
-      const signal = AbortSignal.timeout(timeout.ms + Math.ceil(bytes / timeout.bytesPerMs));
+      const signal = AbortSignal.timeout(attemptTimeout.ms + Math.ceil(bytes / attemptTimeout.bytesPerMs));
       // Do not follow redirects: a signature is valid for one host only.
       const response = await fetch(signed, { signal, redirect: "manual" });
       this.#hasAnswered = true;
       const body = Buffer.from(await response.arrayBuffer());
-      return response.ok ? body : this.#refusal(signed.method, response, body);
+      return response.ok ? body : this.#parseErrorResponse(signed.method, response, body);
     } catch (error) {
       const { message, code, name } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
       const failure =
@@ -135,7 +135,7 @@ export class S3Client {
     }
   }
 
-  #refusal(method: string, response: Response, body: Buffer): FailedAttempt {
+  #parseErrorResponse(method: string, response: Response, body: Buffer): FailedAttempt {
     const { status, headers } = response;
     const xml = body.subarray(0, 2_000).toString();
     const [code = ""] = xmlElementTexts(xml, "Code");
@@ -144,11 +144,16 @@ export class S3Client {
     const style = /virtual.?host|path.?style/i.test(words) ? "; set AWS_S3_ADDRESSING_STYLE=virtual" : "";
     const advice = region === this.#bucket.region ? style : `; set AWS_REGION=${region}`;
     const message = `${this.#bucket.url} answers ${method} with ${status} ${words}${advice}`;
-    const failure = new ArchiveFailure(message, undefined, reasonOf(response, code));
+    const failure = new ArchiveFailure(message, undefined, classifyFailure(response, code));
     const isThrottled = status === 429 || (code === "SlowDown" && method === "GET");
     if (isThrottled && this.#retries === quickRetries) return { failure, retries: throttlingRetries };
-    if ((status >= 500 && status !== 501) || status === 408 || status === 429 || transientCodes.test(code))
+    if (
+      (status >= 500 && status !== 501) ||
+      status === 408 ||
+      status === 429 ||
+      transientErrorCodes.test(code)
+    )
       return { failure, retries: this.#retries };
-    return { failure, rejectsCredentials: status === 401 || credentialCodes.test(code) };
+    return { failure, rejectsCredentials: status === 401 || credentialErrorCodes.test(code) };
   }
 }

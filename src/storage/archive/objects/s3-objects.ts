@@ -3,17 +3,17 @@
  * ListObjectsV2.
  */
 import { hash } from "node:crypto";
-import { ArchiveFailure, type Objects } from "./objects.ts";
-import { type Bucket, type Retries, S3Client, unescapeXml, xmlElementTexts } from "./s3-client.ts";
+import { ArchiveFailure, type ObjectStorage } from "./objects.ts";
+import { type Bucket, type RetryPolicy, S3Client, unescapeXml, xmlElementTexts } from "./s3-client.ts";
 
 /** The object size that is assumed when computing the timeout of a download. */
-const downloadBytes = 8 * 1024 * 1024;
+const assumedDownloadBytes = 8 * 1024 * 1024;
 
-export class S3Objects implements Objects {
+export class S3Objects implements ObjectStorage {
   readonly #bucket: Bucket;
   readonly #client: S3Client;
 
-  constructor(bucket: Bucket, retries: Retries) {
+  constructor(bucket: Bucket, retries: RetryPolicy) {
     this.#bucket = bucket;
     this.#client = new S3Client(bucket, retries);
   }
@@ -31,7 +31,8 @@ export class S3Objects implements Objects {
    */
   async get(key: string): Promise<Uint8Array> {
     const path = this.#bucket.prefix + key;
-    const download = (): Promise<Uint8Array> => this.#client.request(path, { method: "GET" }, downloadBytes);
+    const download = (): Promise<Uint8Array> =>
+      this.#client.request(path, { method: "GET" }, assumedDownloadBytes);
     try {
       return await download();
     } catch (error) {
@@ -52,7 +53,7 @@ export class S3Objects implements Objects {
   async *list(folder: string, after = ""): AsyncGenerator<string> {
     const { prefix } = this.#bucket;
     const query = { prefix: prefix + folder, ...(after > folder && { "start-after": prefix + after }) };
-    for await (const page of this.#pages(query)) {
+    for await (const page of this.#listPages(query)) {
       const keys = xmlElementTexts(page, "Key").map((key) => key.slice(prefix.length));
       // Some servers list folders as objects.
       yield* keys.filter((key) => !key.endsWith("/"));
@@ -62,7 +63,7 @@ export class S3Objects implements Objects {
   async folders(): Promise<readonly string[]> {
     const { prefix } = this.#bucket;
     const names: string[] = [];
-    for await (const page of this.#pages({ prefix, delimiter: "/" }))
+    for await (const page of this.#listPages({ prefix, delimiter: "/" }))
       names.push(...xmlElementTexts(page, "Prefix").map((each) => each.slice(prefix.length, -1)));
     // Each page also has a `Prefix` element that echoes the request's prefix. It yields an empty name, which is dropped
     // here.
@@ -70,7 +71,7 @@ export class S3Objects implements Objects {
   }
 
   /** Yields the XML of each page of a ListObjectsV2 listing. A page may be empty although more pages follow. */
-  async *#pages(query: Readonly<Record<string, string>>): AsyncGenerator<string> {
+  async *#listPages(query: Readonly<Record<string, string>>): AsyncGenerator<string> {
     for (let token: string | undefined; ; ) {
       const more = token === undefined ? {} : { "continuation-token": unescapeXml(token) };
       const parameters = new URLSearchParams({ "list-type": "2", ...query, ...more });

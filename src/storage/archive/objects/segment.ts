@@ -45,18 +45,18 @@ export interface SegmentContents {
  * A hash of a log entry's term and payload. If a market's history has diverged, the two entries at the same index have
  * different hashes, because the payload includes the leader's time.
  */
-export const fingerprintOf = (entry: LogEntry): string =>
+export const entryFingerprint = (entry: LogEntry): string =>
   hash("sha256", Buffer.concat([Buffer.from(`${entry.term} `), entry.payload])).slice(0, 16);
 
 /** Returns an object key that sorts just before the keys of all segments whose last log index is `last` or higher. */
-export function keyBefore(last: number): string {
+export function keyBeforeSegment(last: number): string {
   const digits = `${last}`.padStart(16, "0");
   return `${segmentsFolder}${digits.slice(0, 10)}/${digits.slice(10, 13)}/${digits}`;
 }
 
-export function segmentOf(first: number, last: LogEntry, atMs: number): Segment {
-  const fingerprint = fingerprintOf(last);
-  const key = `${keyBefore(last.index)}-${first}-${atMs}-${fingerprint}.gz`;
+export function describeSegment(first: number, last: LogEntry, atMs: number): Segment {
+  const fingerprint = entryFingerprint(last);
+  const key = `${keyBeforeSegment(last.index)}-${first}-${atMs}-${fingerprint}.gz`;
   return { key, first, last: last.index, atMs, fingerprint };
 }
 
@@ -72,7 +72,7 @@ export async function* segmentsFrom(
   objects: Pick<MarketObjects, "list">,
   from: number,
 ): AsyncGenerator<Segment> {
-  for await (const key of objects.list(segmentsFolder, keyBefore(from))) {
+  for await (const key of objects.list(segmentsFolder, keyBeforeSegment(from))) {
     const segment = parseSegmentKey(key);
     if (segment !== undefined) yield segment;
   }
@@ -126,7 +126,7 @@ export function encodeSegment({ entries, stateHash = "" }: SegmentContents): Pro
   return promisify(gzip)(writer.peek(), { level: constants.Z_BEST_SPEED, chunkSize: 256 * 1024 });
 }
 
-export const isIntact = (segment: Segment, bytes: Uint8Array): Promise<boolean> =>
+export const isSegmentIntact = (segment: Segment, bytes: Uint8Array): Promise<boolean> =>
   decodeSegment(segment, bytes).then(
     () => true,
     () => false,
@@ -150,7 +150,7 @@ export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promis
       });
     const stateHash = reader.string() || undefined;
     const last = entries.at(-1);
-    if (last === undefined || segmentOf(first, last, segment.atMs).key !== segment.key)
+    if (last === undefined || describeSegment(first, last, segment.atMs).key !== segment.key)
       throw new Error("its entries do not match its file name");
     return { entries, stateHash };
   } catch (error) {

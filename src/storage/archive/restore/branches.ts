@@ -2,7 +2,7 @@
  * Records which changes from related markets earlier restores have already handled, so that no later restore applies
  * them again.
  */
-import type { Branches, Restoration } from "../../../protocol/restoration.ts";
+import type { HistoryBranches, Restoration } from "../../../protocol/restoration.ts";
 
 /** Merges the records, keeping the highest value for each key. */
 export function maxPerKey(all: readonly Readonly<Record<string, number>>[]): Record<string, number> {
@@ -13,7 +13,7 @@ export function maxPerKey(all: readonly Readonly<Record<string, number>>[]): Rec
  * The ranges of positions whose changes a market already accounts for: its own history up to `position`, and the
  * changes of other markets that its restores have carried over or undone.
  */
-export function branchesOf(restorations: readonly Restoration[], position: number): Branches {
+export function handledBranches(restorations: readonly Restoration[], position: number): HistoryBranches {
   const starts = [0, ...restorations.map(({ resumedAfter }) => resumedAfter)];
   return maxPerKey([
     ...starts.map((start, i) => ({ [start]: restorations[i]?.backupPosition ?? position })),
@@ -21,5 +21,5 @@ export function branchesOf(restorations: readonly Restoration[], position: numbe
   ]);
 }
 
-export const branchesCover = (branches: Branches, position: number): boolean =>
+export const branchesContain = (branches: HistoryBranches, position: number): boolean =>
   Object.entries(branches).some(([start, through]) => position > Number(start) && position <= through);

@@ -11,7 +11,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Store } from "../../store/port.ts";
 import { readRange } from "../../store/row-ranges.ts";
 
-const rangeBytes = 1024 * 1024;
+const bytesPerRead = 1024 * 1024;
 
 /** The hashes of a request's idempotency key and body, by which the market recognises a repetition of that request. */
 export interface KeyedRequest {
@@ -24,7 +24,7 @@ export interface KeyedRequest {
  * Finds the client requests whose commands are at these positions, which must be ascending. Requests for which the
  * client sent no idempotency key are left out.
  */
-export async function keyedRequestsAt(
+export async function findKeyedRequests(
   store: Store,
   positions: readonly Position[],
 ): Promise<ReadonlyMap<Position, KeyedRequest>> {
@@ -36,7 +36,7 @@ export async function keyedRequestsAt(
     let readThrough = 0;
     for (const next of positions) {
       if (next <= readThrough) continue;
-      const range = await snapshot.rows("answers", next - 1, rangeBytes);
+      const range = await snapshot.rows("answers", next - 1, bytesPerRead);
       readThrough = readRange("answers", range, next - 1, ({ id, body, position }) => {
         if (id.kind === "key" && requested.has(position)) requests.set(position, { key: id.key, body });
       });
@@ -53,12 +53,12 @@ export async function keyedRequestsAt(
  * position `shared`, the result has the batch's idempotency key. The order's own key is derived from the batch's, and
  * is valid only while the market stores the reply to the batch's first order (market/core/idempotency-keys.ts).
  */
-export async function keyedOrdersAt(
+export async function findOrderRequests(
   store: Store,
   positions: readonly Position[],
   shared: Position,
 ): Promise<ReadonlyMap<Position, KeyedRequest>> {
-  const requests = new Map(await keyedRequestsAt(store, positions));
+  const requests = new Map(await findKeyedRequests(store, positions));
   // The size of a batch is not stored, so the loop below derives the idempotency key for every possible index in the
   // batch. It looks keys up by their first word, because formatting each as a string would be too slow.
   const byFirstWord = Map.groupBy(requests, ([, { key }]) => key[0]);
@@ -67,7 +67,7 @@ export async function keyedOrdersAt(
   const snapshot = await store.openSnapshot();
   try {
     for (let after: number = shared; after < last; ) {
-      const range = await snapshot.rows("answers", after, rangeBytes);
+      const range = await snapshot.rows("answers", after, bytesPerRead);
       after = readRange("answers", range, after, ({ id, body: content, position }) => {
         if (id.kind !== "key" || id.place === undefined) return;
         for (let place = 0; place < requestLimits.ordersPerBatch; place++) {

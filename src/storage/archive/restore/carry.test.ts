@@ -3,30 +3,30 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { generators, someCommand } from "../../../../lab/features/commands.test-support.ts";
 import { carriedKinds, isCarried } from "../../../app/carried-changes.ts";
-import { at, goods, named, order, underKey } from "../../../app/fixture.test-support.ts";
+import { at, goods, idempotencyKeyId, named, order } from "../../../app/fixture.test-support.ts";
 import { type Command, emptyMarket, latestRules, schema } from "../../../app/schema.ts";
 import { isImporting } from "../../../features/imports/tables.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { logIndex, orderNumber, term } from "../../../lib/units.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
-import { carryOverChanges, summarize } from "./carry.ts";
-import { laterChanges } from "./later-changes.ts";
+import { carryOverChanges, summarizeCarryOver } from "./carry.ts";
+import { findLaterChanges } from "./later-changes.ts";
 import { appendEntry, type ReplayedMarket } from "./replay.ts";
 
-const orderChange = fc.oneof(
+const orderChangeArbitrary = fc.oneof(
   ...schema.commands
     .filter(({ changes }) => changes.some(({ name }) => carriedKinds.includes(name)))
     .flatMap(({ name }) => generators[name]?.arbitrary ?? []),
 );
-const commands = (maxLength: number) =>
-  fc.array(fc.oneof(someCommand, orderChange), { maxLength, size: "max" });
+const commandsArbitrary = (maxLength: number) =>
+  fc.array(fc.oneof(someCommand, orderChangeArbitrary), { maxLength, size: "max" });
 
 /**
  * Creates a market with three orders that require shipping, and then applies the `drawn` commands. Each request gets
  * its own idempotency key.
  */
 async function marketAfter(drawn: readonly Command[]): Promise<ReplayedMarket> {
-  const id = underKey(0);
+  const id = idempotencyKeyId(0);
   const purchase = order(id, "buy", named("Rope", 4), named("Lamp", 2));
   const all: readonly Command[] = [
     { kind: "found", rules: latestRules, definition: goods },
@@ -38,13 +38,13 @@ async function marketAfter(drawn: readonly Command[]): Promise<ReplayedMarket> {
   for (const [i, command] of all.entries())
     await appendEntry(replayed, {
       at: at + i,
-      commands: ["id" in command ? { ...command, id: underKey(i) } : command],
+      commands: ["id" in command ? { ...command, id: idempotencyKeyId(i) } : command],
     });
   return replayed;
 }
 
 /** The states and events of the first three orders, without positions and without edits of metadata. */
-async function histories({ store }: ReplayedMarket): Promise<unknown> {
+async function orderHistories({ store }: ReplayedMarket): Promise<unknown> {
   const states = await store.ordersNumbered([0, 1, 2].map(orderNumber));
   const shown = states.map((state) => ({ ...state, events: state?.events?.filter(isCarried) ?? [] }));
   return JSON.parse(JSON.stringify(shown, (key, value) => (key === "position" ? undefined : value)));
@@ -52,18 +52,18 @@ async function histories({ store }: ReplayedMarket): Promise<unknown> {
 
 test("after a point-in-time restore with carry-over, the remaining orders have the same shipments, refunds and returns as in the newest state", async () => {
   const seen = new Set<string>();
-  const property = fc.asyncProperty(commands(10), commands(40), async (before, after) => {
+  const property = fc.asyncProperty(commandsArbitrary(10), commandsArbitrary(40), async (before, after) => {
     const [moment, newest] = [await marketAfter(before), await marketAfter([...before, ...after])];
-    const changes = await laterChanges(moment, newest, moment.market.position);
+    const changes = await findLaterChanges(moment, newest, moment.market.position);
     // Skip cases that add a location during an unfinished import. The market forbids that, and a real restore ends the
     // import first.
     fc.pre(!isImporting(moment.market) || changes.every(({ location }) => location === undefined));
-    const { uncarried } = summarize(await carryOverChanges(moment, changes, new Set()));
+    const { uncarried } = summarizeCarryOver(await carryOverChanges(moment, changes, new Set()));
     assert.deepEqual(
       uncarried.filter(({ order }) => order < 3),
       [],
     );
-    assert.deepEqual(await histories(moment), await histories(newest));
+    assert.deepEqual(await orderHistories(moment), await orderHistories(newest));
     assert.deepEqual((await moment.store.digest()).problems, []);
     for (const { change } of changes) seen.add(change.kind);
   });

@@ -3,16 +3,21 @@
  * after the restore point. This is called carrying them over.
  */
 
-import { type ChangeGroup, carrierOf, orderNumberOf, unlessErased } from "../../../app/carried-changes.ts";
+import {
+  type ChangeGroup,
+  carrierOf,
+  orderNumberOf,
+  textsUnlessErased,
+} from "../../../app/carried-changes.ts";
 import { present } from "../../../lib/assert.ts";
 import { findLocation } from "../../../market/stock/locations.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { type LaterChange, originsOfOrder, type UncarriedChange } from "./later-changes.ts";
+import { type LaterChange, readChangeOrigins, type UncarriedChange } from "./later-changes.ts";
 import type { ReplayedMarket } from "./replay.ts";
 import { runAsRestorer } from "./rewind.ts";
 
-type Outcome = "carried" | UncarriedChange["reason"];
-export type Outcomes = Map<LaterChange, Outcome>;
+type CarryOutcome = "carried" | UncarriedChange["reason"];
+export type CarryOutcomes = Map<LaterChange, CarryOutcome>;
 
 export interface CarryOverSummary {
   /**
@@ -31,16 +36,16 @@ export async function carryOverChanges(
   restored: ReplayedMarket,
   changes: readonly LaterChange[],
   undo: ReadonlySet<string>,
-): Promise<Outcomes> {
-  const outcomes: Outcomes = new Map();
-  for (const later of orderForCarryOver(changes)) {
+): Promise<CarryOutcomes> {
+  const outcomes: CarryOutcomes = new Map();
+  for (const later of sortForCarryOver(changes)) {
     const isUndone = undo.has(carrierOf(later.change).group) || undo.has(`${orderNumberOf(later.change)}`);
     outcomes.set(later, isUndone ? "undone" : await applyCarriedChange(restored, later));
   }
   return outcomes;
 }
 
-export function summarize(outcomes: Outcomes): CarryOverSummary {
+export function summarizeCarryOver(outcomes: CarryOutcomes): CarryOverSummary {
   const counts = new Map<ChangeGroup, number>();
   const uncarried: UncarriedChange[] = [];
   for (const [{ change, row }, reason] of outcomes) {
@@ -57,7 +62,7 @@ export function summarize(outcomes: Outcomes): CarryOverSummary {
  * Sorts the changes into the sequence in which to apply them, and removes duplicates: changes with the same original
  * position. The original is kept rather than a copy made by a restore, which may be partial.
  */
-function orderForCarryOver(changes: readonly LaterChange[]): readonly LaterChange[] {
+function sortForCarryOver(changes: readonly LaterChange[]): readonly LaterChange[] {
   const distinct = changes
     .toSorted((a, b) => a.origin - b.origin || a.row.position - b.row.position)
     .filter(({ origin }, i, all) => origin !== all[i - 1]?.origin);
@@ -86,7 +91,10 @@ function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: O
 }
 
 /** Repeats a change in the restored market. The outcome is `conflict` unless the change takes full effect. */
-export async function applyCarriedChange(restored: ReplayedMarket, later: LaterChange): Promise<Outcome> {
+export async function applyCarriedChange(
+  restored: ReplayedMarket,
+  later: LaterChange,
+): Promise<CarryOutcome> {
   const { market, store } = restored;
   const { change, location, request } = later;
   // Reuse the change's original time, so that reports show a refund on the day on which it happened.
@@ -99,10 +107,10 @@ export async function applyCarriedChange(restored: ReplayedMarket, later: LaterC
     );
   const order = orderNumberOf(change);
   const state = present((await store.ordersNumbered([order]))[0], "a surviving order");
-  const origins = later.target === undefined ? [] : await originsOfOrder(restored, order);
+  const origins = later.target === undefined ? [] : await readChangeOrigins(restored, order);
   const target = [...origins].find(([, origin]) => origin === later.target)?.[0];
   const { command, isExact } = carrierOf(change).copy(change, { market, state, changes, target });
-  const note = unlessErased(changes.find((each) => each.kind === "acted")?.note, state)?.reference;
+  const note = textsUnlessErased(changes.find((each) => each.kind === "acted")?.note, state)?.reference;
   const by = { carriedFrom: later.origin, ...(note !== undefined && { note }) };
   if (command === undefined) return isExact ? "carried" : "conflict";
   // If two markets have each accepted a request with this idempotency key, both changes are applied, and the key stays

@@ -1,8 +1,8 @@
 /** Reads every object of an archive, and finds those that are damaged. */
 
 import { readSegments } from "../maintenance/read-segments.ts";
-import { damageOfCopy, listCopies } from "../objects/full-copy.ts";
-import { Pruned } from "../objects/pruned.ts";
+import { findCopyDamage, listCopies } from "../objects/full-copy.ts";
+import { ObjectPruned } from "../objects/pruned.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
 /**
@@ -15,7 +15,7 @@ export async function findArchiveDamage({
 }: ArchivedMarket): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   for (const copy of inventory.copies) {
-    const damage = await damageOfCopy(objects, copy).catch(ignorePruning);
+    const damage = await findCopyDamage(objects, copy).catch(ignorePruning);
     if (damage !== undefined) found.set(copy.folder, `${copy.folder}: ${damage}`);
   }
   for (let next = 0; ; ) {
@@ -38,5 +38,5 @@ export async function findArchiveDamage({
 }
 
 function ignorePruning(error: unknown): undefined {
-  if (!(error instanceof Pruned)) throw error;
+  if (!(error instanceof ObjectPruned)) throw error;
 }

@@ -8,14 +8,19 @@ import type { JournalChange } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
 import type { ItemId, OrderNumber, Position } from "../../../lib/units.ts";
-import { committedParts, orderUnits } from "../../../market/changes/order-units.ts";
-import { defaultLocation, stockAt, stocksOf } from "../../../market/items/item-stock.ts";
+import { committedParts, unitsByLine } from "../../../market/changes/order-units.ts";
+import { defaultLocation, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
 import { itemWithId } from "../../../market/state/market.ts";
 import { eventsOfKind, type RecordedEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { type KeyedRequest, keyedOrdersAt } from "./carried-requests.ts";
-import { type LaterChange, orderSurvivesRestore, originOf, originsOfOrder } from "./later-changes.ts";
-import { changesAfter } from "./newest-state.ts";
+import { findOrderRequests, type KeyedRequest } from "./carried-requests.ts";
+import {
+  type LaterChange,
+  orderSurvivesRestore,
+  originalPosition,
+  readChangeOrigins,
+} from "./later-changes.ts";
+import { readChangesAfter } from "./newest-state.ts";
 import type { ReplayedMarket } from "./replay.ts";
 
 export interface ShippedUnits {
@@ -53,21 +58,21 @@ export interface DroppedShipping {
 
 /** Tracks how each hold ended in the part of the history that the restore drops. */
 class HoldOutcomes {
-  readonly byOrder = new Map<OrderNumber, Hash128>();
-  readonly abandoned = new Set<string>();
+  readonly holdsByOrder = new Map<OrderNumber, Hash128>();
+  readonly abandonedHoldIds = new Set<string>();
 
   add(change: JournalChange): void {
-    if (change.kind === "order-cancelled") this.#abandon(this.byOrder.get(change.order.number));
-    if (change.kind === "units-returned") this.#abandon(this.byOrder.get(change.order));
+    if (change.kind === "order-cancelled") this.#markAbandoned(this.holdsByOrder.get(change.order.number));
+    if (change.kind === "units-returned") this.#markAbandoned(this.holdsByOrder.get(change.order));
     if (change.kind === "hold-ended" || change.kind === "hold-retaken" || change.kind === "hold-changed") {
       const { hold, end } = change.hold;
-      if (end?.order === undefined) this.#abandon(hold);
-      else this.byOrder.set(end.order, hold);
+      if (end?.order === undefined) this.#markAbandoned(hold);
+      else this.holdsByOrder.set(end.order, hold);
     }
   }
 
-  #abandon(hold: Hash128 | undefined): void {
-    if (hold !== undefined) this.abandoned.add(formatHash(hold));
+  #markAbandoned(hold: Hash128 | undefined): void {
+    if (hold !== undefined) this.abandonedHoldIds.add(formatHash(hold));
   }
 }
 
@@ -75,7 +80,7 @@ class HoldOutcomes {
  * Finds the shipped parcels of orders that the restore drops. `moment` is the market at the restore point, and `source`
  * is a later state. Both have the same history up to position `shared`.
  */
-export async function droppedShipping(
+export async function findDroppedParcels(
   moment: ReplayedMarket,
   source: ReplayedMarket,
   shared: Position,
@@ -87,7 +92,7 @@ export async function droppedShipping(
   // The highest item id that means the same item in both markets. In the restored market, a higher id either does not
   // exist or belongs to a different item.
   let lastSharedItem = itemCount + imported.length;
-  for await (const row of changesAfter(source, shared)) {
+  for await (const row of readChangesAfter(source, shared)) {
     for (const change of row.changes) {
       holds.add(change);
       if (change.kind === "item-added" && change.item.name !== imported[change.item.id - itemCount - 1])
@@ -103,10 +108,10 @@ export async function droppedShipping(
           locations: [...part.locations, ...drainedLocations(moment, source, part.id)],
         }));
       found.push({
-        origin: originOf(row),
+        origin: originalPosition(row),
         order,
         atMs: row.at,
-        hold: holds.byOrder.get(order),
+        hold: holds.holdsByOrder.get(order),
         parts,
         placed: state.order.position,
         isCancelled: eventsOfKind(state, "fulfillment-cancelled").some(({ id }) => id === change.id),
@@ -116,9 +121,9 @@ export async function droppedShipping(
   const positions = found
     .flatMap(({ hold, placed }) => (hold === undefined ? placed : []))
     .sort((a, b) => a - b);
-  const requests = await keyedOrdersAt(source.store, positions, shared);
+  const requests = await findOrderRequests(source.store, positions, shared);
   const parcels = found.map(({ placed, ...parcel }) => ({ ...parcel, request: requests.get(placed) }));
-  return { parcels, abandonedHolds: [...holds.abandoned] };
+  return { parcels, abandonedHolds: [...holds.abandonedHoldIds] };
 }
 
 /**
@@ -127,7 +132,7 @@ export async function droppedShipping(
  */
 function drainedLocations(moment: ReplayedMarket, source: ReplayedMarket, id: ItemId): readonly string[] {
   const item = moment.market.items[id - 1];
-  return (item === undefined ? [] : stocksOf(item))
+  return (item === undefined ? [] : stockByLocation(item))
     .filter(({ location, supplied }) => stockAt(itemWithId(source.market, id), location).supplied < supplied)
     .map(({ location }) => location);
 }
@@ -141,7 +146,7 @@ function unreturnedUnits(
     ...row,
     lines: row.lines.filter(({ fulfilled }) => row.restocked || !fulfilled),
   }));
-  return orderUnits({ ...state, returns })
+  return unitsByLine({ ...state, returns })
     .map(({ fulfilled }) => fulfilled.filter(({ fulfillment }) => fulfillment === parcel.id))
     .flatMap((ranges, line) => committedParts(state.order, line, ranges))
     .map(({ id, quantity, location = defaultLocation }) => ({
@@ -155,7 +160,7 @@ function unreturnedUnits(
  * Returns the units of a carried-over parcel that could not be recorded on its order, because another market has
  * already shipped or cancelled those units of the order.
  */
-export async function excessParcelOf(
+export async function findExcessParcel(
   restored: ReplayedMarket,
   later: LaterChange,
 ): Promise<DroppedParcel | undefined> {
@@ -163,7 +168,7 @@ export async function excessParcelOf(
   if (change.kind !== "order-fulfilled") return undefined;
   const { order, texts } = change;
   const state = present((await restored.store.ordersNumbered([order]))[0], "a surviving order");
-  const origins = await originsOfOrder(restored, order);
+  const origins = await readChangeOrigins(restored, order);
   // Fulfillments with the same tracking text are taken to describe the same physical parcel.
   const records = eventsOfKind(state, "order-fulfilled").filter(
     (each) =>

@@ -1,35 +1,43 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { origin } from "../../backup/backup.test-support.ts";
+import { sampleOrigin } from "../../backup/backup.test-support.ts";
 import { ChunkEncoder } from "../../backup/chunks.ts";
-import { writeJson } from "../../backup/metadata.ts";
-import { CopyOutput } from "../objects/full-copy.ts";
+import { encodeMetadata } from "../../backup/metadata.ts";
+import { FullCopyWriter } from "../objects/full-copy.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
-import { successorOf } from "./earlier-markets.ts";
-import { type MarketSummary, marketLines, summarize } from "./market-summary.ts";
+import { findSuccessorMarket } from "./earlier-markets.ts";
+import { formatMarketList, type MarketSummary, summarizeMarket } from "./market-summary.ts";
 
-const restorations = [{ backupPosition: 1, backupOrders: 1, resumedAfter: 9 }];
-const market = (id: string, firstMs: number, lastMs: number, others: object = {}): MarketSummary => ({
+const oneRestoration = [{ backupPosition: 1, backupOrders: 1, resumedAfter: 9 }];
+const marketSummary = (id: string, firstMs: number, lastMs: number, others: object = {}): MarketSummary => ({
   ...{ id, location: id, objects: new MemoryObjects(), firstMs, lastMs },
   ...{ orders: 1, isExact: true, restorations: [], ...others },
 });
 
 test("of several archived markets, one is picked for a restore only if it has clearly replaced all the others", () => {
   for (const [why, other, expected] of [
-    ["a replacement", market("b", 21, 30, { restorations }), "b"],
-    ["a trial that outlived the original", market("b", 15, 30, { restorations }), undefined],
-    ["a trial that ended", market("b", 15, 16, { restorations }), undefined],
-    ["a new market that sold nothing", market("b", 21, 30, { orders: 0 }), "a"],
-    ["a new market that sold", market("b", 21, 30), undefined],
-    ["no full copy", market("b", 21, 30, { orders: 0, isExact: false, restorations: undefined }), undefined],
+    ["a replacement", marketSummary("b", 21, 30, { restorations: oneRestoration }), "b"],
+    [
+      "a trial that outlived the original",
+      marketSummary("b", 15, 30, { restorations: oneRestoration }),
+      undefined,
+    ],
+    ["a trial that ended", marketSummary("b", 15, 16, { restorations: oneRestoration }), undefined],
+    ["a new market that sold nothing", marketSummary("b", 21, 30, { orders: 0 }), "a"],
+    ["a new market that sold", marketSummary("b", 21, 30), undefined],
+    [
+      "no full copy",
+      marketSummary("b", 21, 30, { orders: 0, isExact: false, restorations: undefined }),
+      undefined,
+    ],
   ] as const)
-    assert.equal(successorOf([market("a", 10, 20), other])?.id, expected, why);
+    assert.equal(findSuccessorMarket([marketSummary("a", 10, 20), other])?.id, expected, why);
 });
 
 test("the summary of a large archived market takes its order count from the last chunk of the full copy", async () => {
   const objects = new MemoryObjects();
-  const [output, encoder] = [new CopyOutput(objects), new ChunkEncoder()];
+  const [output, encoder] = [new FullCopyWriter(objects), new ChunkEncoder()];
   const contents = {
     position: 9,
     rules: 8,
@@ -41,10 +49,10 @@ test("the summary of a large archived market takes its order count from the last
     term: 1,
   };
   await output.write(encoder.begin());
-  await output.write(encoder.chunk({ kind: "description", bytes: writeJson(origin) }));
+  await output.write(encoder.chunk({ kind: "description", bytes: encodeMetadata(sampleOrigin) }));
   await output.write(encoder.chunk({ kind: "orders", bytes: randomBytes(3 * 2 ** 20) }));
-  await output.write(encoder.chunk({ kind: "end", bytes: writeJson(contents) }));
+  await output.write(encoder.chunk({ kind: "end", bytes: encodeMetadata(contents) }));
   await output.finish(9);
-  const summary = await summarize({ id: "a", location: "/a", objects }, undefined);
-  assert.match(marketLines([summary]), /\/a +"made up", at least 7 orders until \S+, created new$/);
+  const summary = await summarizeMarket({ id: "a", location: "/a", objects }, undefined);
+  assert.match(formatMarketList([summary]), /\/a +"made up", at least 7 orders until \S+, created new$/);
 });

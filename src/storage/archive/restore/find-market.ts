@@ -4,20 +4,25 @@
  */
 
 import { CommandFailure, exitCodes, usageFailure } from "../../../lib/command-line/command-failure.ts";
-import { takeInventory } from "../maintenance/inventory.ts";
+import { listArchiveInventory } from "../maintenance/inventory.ts";
 import { type CurrentMetadata, currentMetadataKey } from "../maintenance/maintain-archive.ts";
 import { openArchive, restoreRetries } from "../objects/location.ts";
 import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
-import { type MarketSummary, marketFolders, marketLines, summarize } from "./market-summary.ts";
+import {
+  formatMarketList,
+  listMarketFolders,
+  type MarketSummary,
+  summarizeMarket,
+} from "./market-summary.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
 /**
  * Finds the market at `location`, which is either an archive or one market's folder. Throws `CommandFailure` unless
  * there is exactly one market.
  */
-export async function findMarket(location: string): Promise<ArchivedMarket> {
+export async function findArchivedMarket(location: string): Promise<ArchivedMarket> {
   const storage = openArchive(location, process.env, restoreRetries);
-  const folders = await marketFolders(storage, location);
+  const folders = await listMarketFolders(storage, location);
   const [only, another] = folders;
   if (only === undefined) {
     throw new CommandFailure(exitCodes.failure, `${location} is not an archive of a market.`, [
@@ -25,12 +30,12 @@ export async function findMarket(location: string): Promise<ArchivedMarket> {
     ]);
   }
   if (another === undefined || only.location === location)
-    return { objects: only.objects, inventory: await takeInventory(only.objects) };
+    return { objects: only.objects, inventory: await listArchiveInventory(only.objects) };
   const markets: MarketSummary[] = [];
   for (const folder of folders)
-    markets.push(await summarize(folder, (await readCurrentMetadata(folder.objects))?.market));
+    markets.push(await summarizeMarket(folder, (await readCurrentMetadata(folder.objects))?.market));
   throw usageFailure(
-    `${location} has ${markets.length} markets, because every restore creates a new market:\n${marketLines(markets)}`,
+    `${location} has ${markets.length} markets, because every restore creates a new market:\n${formatMarketList(markets)}`,
     "Give one of these folders instead of the whole archive. The most recently written is listed first.",
   );
 }

@@ -5,20 +5,25 @@
 import { isoTime } from "../../../lib/iso-time.ts";
 import { position } from "../../../lib/units.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
-import type { Branches, Restoration } from "../../../protocol/restoration.ts";
-import { branchesOf } from "./branches.ts";
-import { type DroppedShipping, droppedShipping } from "./dropped-parcels.ts";
+import type { HistoryBranches, Restoration } from "../../../protocol/restoration.ts";
+import { handledBranches } from "./branches.ts";
+import { type DroppedShipping, findDroppedParcels } from "./dropped-parcels.ts";
 import {
-  changesBeyondDamage,
+  findLaterChanges,
+  findRequestsBeyondDamage,
   type LaterChange,
-  laterChanges,
   type UncarriedChange,
 } from "./later-changes.ts";
 import { type NewestState, type ScratchOptions, withNewestState } from "./newest-state.ts";
 import type { RelatedMarket } from "./relatives.ts";
 import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
-import { type DroppedHistorySink, finalCommands, protectingCommands, revealedItems } from "./rewind.ts";
-import { type UsedNumbers, usedNumbers } from "./used-numbers.ts";
+import {
+  collectIrreversibleCommands,
+  collectProtectingCommands,
+  type DroppedHistorySink,
+  itemsHiddenLater,
+} from "./rewind.ts";
+import { findUsedNumbers, type UsedNumbers } from "./used-numbers.ts";
 
 export interface HistoryReadOptions extends ScratchOptions {
   warn(message: string): void;
@@ -48,7 +53,7 @@ export interface KeptHistory extends DroppedShipping {
    */
   readonly dismissed?: readonly number[];
   /** The ranges of positions that were read from this history. */
-  readonly branches: Branches;
+  readonly branches: HistoryBranches;
   /**
    * The client requests found after a damaged part of the archive, whose outcomes are unknown. Present only if the
    * history could not be replayed to its end.
@@ -56,21 +61,21 @@ export interface KeptHistory extends DroppedShipping {
   readonly beyondDamage?: readonly UncarriedChange[];
 }
 
-type History = ArchivedMarket & { readonly restorations: readonly Restoration[] };
+type ArchivedHistory = ArchivedMarket & { readonly restorations: readonly Restoration[] };
 
-async function readHistory(
-  history: History,
+async function readKeptHistory(
+  history: ArchivedHistory,
   moment: ReplayedMarket,
   end: NewestState,
   shared = moment.market.position,
 ): Promise<Omit<KeptHistory, "commands">> {
   return {
-    used: await usedNumbers(history, end),
-    changes: await laterChanges(moment, end, shared),
-    ...(await droppedShipping(moment, end, shared)),
-    branches: branchesOf(history.restorations, end.market.position),
+    used: await findUsedNumbers(history, end),
+    changes: await findLaterChanges(moment, end, shared),
+    ...(await findDroppedParcels(moment, end, shared)),
+    branches: handledBranches(history.restorations, end.market.position),
     ...(end.problem !== undefined && {
-      beyondDamage: await changesBeyondDamage(moment, history, end),
+      beyondDamage: await findRequestsBeyondDamage(moment, history, end),
     }),
   };
 }
@@ -87,7 +92,7 @@ export function readRelatedMarketHistory(
   const { id, location, sharedThrough, dismissedUntilMs } = relative;
   const shared = position(Math.min(sharedThrough, moment.market.position));
   return withNewestState(relative, reading, async (end) => {
-    const read = await readHistory(relative, moment, end, shared);
+    const read = await readKeptHistory(relative, moment, end, shared);
     const begunAfter = relative.restorations.at(-1)?.resumedAfter ?? 0;
     const changes = read.changes.map(({ origin, row }) => ({ origin, atMs: row.at }));
     const own = [...changes, ...read.parcels].filter(({ origin }) => origin > begunAfter);
@@ -102,7 +107,7 @@ export function readRelatedMarketHistory(
     reading.warn(
       `${location} descends from the same market. The restored market skips its order numbers and item ids, and its refused payments${readable} are kept, but its orders and erasures are neither restored nor listed.${carried}`,
     );
-    return { ...read, dismissed, commands: await finalCommands(moment, end, shared) };
+    return { ...read, dismissed, commands: await collectIrreversibleCommands(moment, end, shared) };
   }).catch((error: Error) => {
     reading.warn(
       `${location} is related to this market, but cannot be read (${error.message}). Its order numbers may be used again, and its shipments and refunds are unknown.`,
@@ -114,7 +119,7 @@ export function readRelatedMarketHistory(
 export function readHistoryAfterRestorePoint(
   reading: HistoryReadOptions,
   moment: ReplayedMarket,
-  source: History,
+  source: ArchivedHistory,
 ): Promise<KeptHistory> {
   const { warn, dropped, onNewest } = reading;
   const keep = async (end: NewestState): Promise<KeptHistory> => {
@@ -123,14 +128,14 @@ export function readHistoryAfterRestorePoint(
         `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later shipments, refunds and changes to access settings and API keys are lost. Check all of these.`,
       );
     }
-    // Read the history before calling `protectingCommands`, because that modifies `end` by applying erasures to it.
-    const read = await readHistory(source, moment, end);
-    const { commands, isComplete } = await protectingCommands(source, moment, end, dropped);
+    // Read the history before calling `collectProtectingCommands`, because that modifies `end` by applying erasures to it.
+    const read = await readKeptHistory(source, moment, end);
+    const { commands, isComplete } = await collectProtectingCommands(source, moment, end, dropped);
     if (!isComplete)
       warn(
         "The archive has a gap after the restore point, so erasures of customers during that gap are lost. Erase those customers again.",
       );
-    const revealed = revealedItems(moment.market, end.market);
+    const revealed = itemsHiddenLater(moment.market, end.market);
     if (revealed.length > 0)
       warn(
         `Items that were hidden after the restore point are visible again: ${revealed.length}, such as ${JSON.stringify(revealed[0])}. Hide them again before the public can reach the market.`,

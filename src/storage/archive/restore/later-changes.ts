@@ -21,9 +21,9 @@ import type { ChangeRow } from "../../../market/changes/change.ts";
 import { hasOrder } from "../../../market/state/order-numbers.ts";
 import { findLocation, type Location } from "../../../market/stock/locations.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { type KeyedRequest, keyedRequestsAt } from "./carried-requests.ts";
-import { laterEntries } from "./later-entries.ts";
-import { changesAfter } from "./newest-state.ts";
+import { findKeyedRequests, type KeyedRequest } from "./carried-requests.ts";
+import { readEntriesAfter } from "./later-entries.ts";
+import { readChangesAfter } from "./newest-state.ts";
 import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
 
 export interface LaterChange {
@@ -57,16 +57,16 @@ export interface UncarriedChange {
     | "possible-duplicate";
 }
 
-export const originOf = (row: ChangeRow): Position => carriedFromOf(row) ?? row.position;
+export const originalPosition = (row: ChangeRow): Position => carriedFromOf(row) ?? row.position;
 
 /** Maps the position of each change of an order to its origin: the position at which that change first happened. */
-export async function originsOfOrder(
+export async function readChangeOrigins(
   market: ReplayedMarket,
   order: OrderNumber,
 ): Promise<ReadonlyMap<Position, Position>> {
   const origins = new Map<Position, Position>();
-  for await (const row of changesAfter(market, position(0), { order }))
-    origins.set(row.position, originOf(row));
+  for await (const row of readChangesAfter(market, position(0), { order }))
+    origins.set(row.position, originalPosition(row));
   return origins;
 }
 
@@ -84,13 +84,13 @@ export async function orderSurvivesRestore(moment: ReplayedMarket, { order }: Or
  * Finds the changes that `source` made after position `shared` to orders that exist at the restore point (`moment`). Up
  * to `shared`, both have the same history.
  */
-export async function laterChanges(
+export async function findLaterChanges(
   moment: ReplayedMarket,
   source: ReplayedMarket,
   shared: Position,
 ): Promise<readonly LaterChange[]> {
   const found: LaterChange[] = [];
-  for await (const row of changesAfter(source, shared)) {
+  for await (const row of readChangesAfter(source, shared)) {
     const change = row.changes.find(isCarried);
     if (change === undefined) continue;
     const order = orderNumberOf(change);
@@ -99,12 +99,13 @@ export async function laterChanges(
     if (state === undefined || !(await orderSurvivesRestore(moment, state))) continue;
     const carrier = carrierOf(change);
     const [referred, name] = [carrier.target?.(change, state), carrier.location?.(change)];
-    const target = referred === undefined ? undefined : (await originsOfOrder(source, order)).get(referred);
+    const target =
+      referred === undefined ? undefined : (await readChangeOrigins(source, order)).get(referred);
     const location = name === undefined ? undefined : findLocation(source.market, name);
-    found.push({ origin: originOf(row), row, change, source: state, target, location });
+    found.push({ origin: originalPosition(row), row, change, source: state, target, location });
   }
   const positions = found.map(({ row }) => row.position);
-  const requests = await keyedRequestsAt(source.store, positions);
+  const requests = await findKeyedRequests(source.store, positions);
   return found.map((later) => ({ ...later, request: requests.get(later.row.position) }));
 }
 
@@ -112,13 +113,13 @@ export async function laterChanges(
  * Lists the archived requests after `end`, where damage stopped the replay, that may have changed orders of the
  * restored market. Their outcomes are unknown.
  */
-export async function changesBeyondDamage(
+export async function findRequestsBeyondDamage(
   moment: ReplayedMarket,
   archive: ArchivedMarket,
   end: ReplayedMarket,
 ): Promise<readonly UncarriedChange[]> {
   const found: UncarriedChange[] = [];
-  for await (const entry of laterEntries(archive, end.last.index)) {
+  for await (const entry of readEntriesAfter(archive, end.last.index)) {
     if ("missing" in entry) continue;
     for (const command of entry.commands) {
       const { changes, loads } = schema.kindOf(command);

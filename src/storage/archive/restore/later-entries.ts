@@ -9,7 +9,7 @@ import { readSegments } from "../maintenance/read-segments.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
 /** Yields each entry that has commands. For each unreadable range, it yields the number of entries in that range. */
-export async function* laterEntries(
+export async function* readEntriesAfter(
   { objects, inventory }: ArchivedMarket,
   after: number,
 ): AsyncGenerator<(Batch & { readonly index: number }) | { readonly missing: number }> {

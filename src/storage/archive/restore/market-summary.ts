@@ -2,17 +2,22 @@
 import { basename } from "node:path";
 import { isoTime } from "../../../lib/iso-time.ts";
 import { marketState } from "../../../market/state/market.ts";
-import { count } from "../../../protocol/process-events.ts";
+import { countWithNoun } from "../../../protocol/process-events.ts";
 import type { Restoration } from "../../../protocol/restoration.ts";
-import { readEnds } from "../../backup/chunks.ts";
+import { readFirstAndLastChunks } from "../../backup/chunks.ts";
 import { readContents, readOrigin } from "../../backup/metadata.ts";
 import { checkBackup } from "../../backup/restore.ts";
 import { MemoryStore } from "../../store/memory-store.ts";
-import { takeInventory } from "../maintenance/inventory.ts";
+import { listArchiveInventory } from "../maintenance/inventory.ts";
 import { type FullCopy, openCopyAsFile } from "../objects/full-copy.ts";
-import { ArchiveFailure, type MarketObjects, type Objects, objectsInFolder } from "../objects/objects.ts";
+import {
+  ArchiveFailure,
+  type MarketObjects,
+  type ObjectStorage,
+  objectsInFolder,
+} from "../objects/objects.ts";
 import type { NewestState } from "./newest-state.ts";
-import { type ArchivedMarket, replay } from "./replay.ts";
+import { type ArchivedMarket, replayArchive } from "./replay.ts";
 
 /**
  * How much of an archive may be read for a replay in memory, which counts the orders placed after the full copy. For
@@ -44,7 +49,10 @@ export interface MarketSummary extends MarketFolder {
  * Lists the markets' folders in the archive at `location`. If `location` is itself a market's folder, that folder is
  * listed first.
  */
-export async function marketFolders(storage: Objects, location: string): Promise<readonly MarketFolder[]> {
+export async function listMarketFolders(
+  storage: ObjectStorage,
+  location: string,
+): Promise<readonly MarketFolder[]> {
   const names = await storage.folders();
   const inner = names
     .filter((name) => /^[0-9a-f]{32}$/.test(name))
@@ -61,16 +69,19 @@ export async function marketFolders(storage: Objects, location: string): Promise
  * Summarises one market. `name` is its name according to market.json. Throws `ArchiveFailure` if the objects cannot be
  * listed.
  */
-export async function summarize(folder: MarketFolder, name: string | undefined): Promise<MarketSummary> {
+export async function summarizeMarket(
+  folder: MarketFolder,
+  name: string | undefined,
+): Promise<MarketSummary> {
   const { objects } = folder;
-  const inventory = await takeInventory(objects);
+  const inventory = await listArchiveInventory(objects);
   const { copies, segments } = inventory;
   const times = [...copies, ...segments].flatMap(({ atMs }) => atMs || []).sort((a, b) => a - b);
   const [firstMs, lastMs] = [times[0], times.at(-1)];
   if (firstMs === undefined || lastMs === undefined) return { ...folder, name, orders: 0, isExact: false };
   const known = { ...folder, name, firstMs, lastMs };
   for (const copy of copies.toReversed()) {
-    const ends = await readEnds(openCopyAsFile(objects, copy)).catch(() => undefined);
+    const ends = await readFirstAndLastChunks(openCopyAsFile(objects, copy)).catch(() => undefined);
     if (ends === undefined) continue;
     const { market, restorations } = readOrigin(ends.first);
     const sold = await countOrders({ objects, inventory }, copy, readContents(ends.last).orders);
@@ -99,7 +110,7 @@ export async function replayInMemory(
   };
   const limited = { objects: { ...objects, get }, inventory };
   return await checkBackup(openCopyAsFile(objects, copy))
-    .then((backup) => replay(limited, { copy, backup }, Number.POSITIVE_INFINITY, store))
+    .then((backup) => replayArchive(limited, { copy, backup }, Number.POSITIVE_INFINITY, store))
     .catch(() => undefined);
 }
 
@@ -118,19 +129,20 @@ async function countOrders(
   };
 }
 
-export const lastWrittenFirst = (a: MarketSummary, b: MarketSummary): number =>
+export const byLastWriteDescending = (a: MarketSummary, b: MarketSummary): number =>
   (b.lastMs ?? 0) - (a.lastMs ?? 0);
 
-export function ordersText({ orders, isExact, hasHolds }: MarketSummary): string {
-  if (!isExact) return orders === 0 ? "an unknown number of orders" : `at least ${count(orders, "order")}`;
-  return `${count(orders, "order")}${hasHolds ? " and open holds" : ""}`;
+export function describeOrderCount({ orders, isExact, hasHolds }: MarketSummary): string {
+  if (!isExact)
+    return orders === 0 ? "an unknown number of orders" : `at least ${countWithNoun(orders, "order")}`;
+  return `${countWithNoun(orders, "order")}${hasHolds ? " and open holds" : ""}`;
 }
 
 /**
  * Describes whether a market was created new or restored, and from which parent. The parent is the market with the same
  * list of restorations except for the last. If several markets match, none is named.
  */
-function originText({ name, restorations }: MarketSummary, all: readonly MarketSummary[]): string {
+function describeMarketOrigin({ name, restorations }: MarketSummary, all: readonly MarketSummary[]): string {
   if (restorations === undefined) return "no usable full copy";
   const last = restorations.at(-1);
   if (last === undefined) return "created new";
@@ -144,11 +156,11 @@ function originText({ name, restorations }: MarketSummary, all: readonly MarketS
 }
 
 /** Formats one line for each market, the most recently written first. */
-export function marketLines(markets: readonly MarketSummary[]): string {
-  const lines = markets.toSorted(lastWrittenFirst).map((market) => {
+export function formatMarketList(markets: readonly MarketSummary[]): string {
+  const lines = markets.toSorted(byLastWriteDescending).map((market) => {
     const { location, name, lastMs } = market;
     const until = lastMs === undefined ? "" : ` until ${isoTime(lastMs)}`;
-    return `  ${location}  ${JSON.stringify(name) ?? "name unknown"}, ${ordersText(market)}${until}, ${originText(market, markets)}`;
+    return `  ${location}  ${JSON.stringify(name) ?? "name unknown"}, ${describeOrderCount(market)}${until}, ${describeMarketOrigin(market, markets)}`;
   });
   return lines.join("\n");
 }

@@ -14,7 +14,7 @@ import { replaceMarket } from "../../../market/state/market.ts";
 import { withNewStore } from "../../backup/new-store.ts";
 import type { Store } from "../../store/port.ts";
 import { decodeRange } from "../../store/row-ranges.ts";
-import { type ArchivedMarket, findIntactCopy, type ReplayedMarket, replay } from "./replay.ts";
+import { type ArchivedMarket, findIntactCopy, type ReplayedMarket, replayArchive } from "./replay.ts";
 
 const changesPerPage = 1_000;
 
@@ -65,7 +65,7 @@ export async function withNewestState<Result>(
   const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, (message) => scratch.warn?.(message));
   if (copy === undefined) throw noUsableCopyFailure();
   const replayAndUse = async (store: Store): Promise<Result> => {
-    const end = await replay(archive, copy, Number.POSITIVE_INFINITY, store);
+    const end = await replayArchive(archive, copy, Number.POSITIVE_INFINITY, store);
     if (end.problem !== undefined) {
       // Reload the market from the store, because an entry that threw may have been partly applied in memory.
       replaceMarket(end.market, present((await store.load()).state, "the replayed state"));
@@ -76,7 +76,7 @@ export async function withNewestState<Result>(
 }
 
 /** Reads the store's change feed page by page, and yields the encoded rows of each page. */
-export async function* changePages(
+export async function* readChangePages(
   store: Store,
   filter: Omit<ChangesFilter, "limit">,
 ): AsyncGenerator<Uint8Array> {
@@ -88,11 +88,11 @@ export async function* changePages(
 }
 
 /** Yields the change feed's row for each command after the position `after`, oldest first. */
-export async function* changesAfter(
+export async function* readChangesAfter(
   { store, market }: ReplayedMarket,
   after: Position,
   filter: Pick<ChangesFilter, "key" | "order"> = {},
 ): AsyncGenerator<ChangeRow<JournalChange>> {
-  for await (const rows of changePages(store, { ...filter, after, through: market.position }))
+  for await (const rows of readChangePages(store, { ...filter, after, through: market.position }))
     yield* decodeRange(rows, readChangeRow);
 }

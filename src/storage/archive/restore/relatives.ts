@@ -6,13 +6,13 @@
 import { dirname, resolve } from "node:path";
 import type { Restoration } from "../../../protocol/restoration.ts";
 import { BackupDamaged, readChunks } from "../../backup/chunks.ts";
-import { type Origin, readOrigin } from "../../backup/metadata.ts";
+import { type MarketOrigin, readOrigin } from "../../backup/metadata.ts";
 import { restoredAtMs } from "../../backup/restored-state.ts";
-import { lastArchivedIndex, takeInventory } from "../maintenance/inventory.ts";
+import { lastArchivedIndex, listArchiveInventory } from "../maintenance/inventory.ts";
 import { listCopies, openCopyAsFile } from "../objects/full-copy.ts";
 import { isUrl, openArchive, restoreRetries } from "../objects/location.ts";
 import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
-import { type MarketFolder, marketFolders } from "./market-summary.ts";
+import { listMarketFolders, type MarketFolder } from "./market-summary.ts";
 import { type ArchivedMarket, noFullCopyReason } from "./replay.ts";
 
 export interface RelatedMarket extends ArchivedMarket {
@@ -33,9 +33,9 @@ export interface RelatedMarket extends ArchivedMarket {
  * is one market's folder. `accepted` has, for each cluster id, the log index up to which the operator has accepted
  * losing its sales (shipping/accepted.ts).
  */
-export async function findRelatives(
+export async function findRelatedMarkets(
   location: string,
-  own: Origin,
+  own: MarketOrigin,
   accepted: Readonly<Record<string, number>>,
   warn: (message: string) => void,
 ): Promise<readonly RelatedMarket[]> {
@@ -51,7 +51,7 @@ export async function findRelatives(
       );
       return [];
     };
-  const folders = await marketFolders(openArchive(parent, process.env, restoreRetries), parent).catch(
+  const folders = await listMarketFolders(openArchive(parent, process.env, restoreRetries), parent).catch(
     unreadable(parent),
   );
   const relatives: RelatedMarket[] = [];
@@ -64,15 +64,15 @@ export async function findRelatives(
 
 async function openIfRelated(
   folder: MarketFolder,
-  own: Origin,
+  own: MarketOrigin,
   acceptedIndex: number,
 ): Promise<readonly RelatedMarket[]> {
-  const other = await originOf(folder.objects);
-  if (other === undefined && lastArchivedIndex(await takeInventory(folder.objects)) > acceptedIndex)
+  const other = await readArchivedOrigin(folder.objects);
+  if (other === undefined && lastArchivedIndex(await listArchiveInventory(folder.objects)) > acceptedIndex)
     throw new ArchiveFailure(noFullCopyReason);
-  const shared = other && sharedThrough(own, other);
+  const shared = other && lastCommonPosition(own, other);
   if (other === undefined || shared === undefined) return [];
-  const inventory = await takeInventory(folder.objects);
+  const inventory = await listArchiveInventory(folder.objects);
   const ends = [...inventory.copies, ...inventory.segments.map(({ last, atMs }) => ({ index: last, atMs }))];
   // A restore before version 0.5 did not record how far it had read other markets. Assume that it read everything
   // archived before the time of that restore.
@@ -90,13 +90,13 @@ async function openIfRelated(
   ];
 }
 
-type Ancestry = Pick<Origin, "market" | "secret" | "restorations">;
+type Ancestry = Pick<MarketOrigin, "market" | "secret" | "restorations">;
 
 /**
  * The position up to which two different markets have the same history, or `undefined` if they are unrelated. An equal
  * secret is not enough, because an operator can give one BAZAAR_SECRET to several markets.
  */
-export function sharedThrough(own: Ancestry, other: Ancestry): number | undefined {
+export function lastCommonPosition(own: Ancestry, other: Ancestry): number | undefined {
   const forks = [...unsharedRestorations(own, other), ...unsharedRestorations(other, own)];
   if (own.secret !== other.secret || own.market !== other.market || forks.length === 0) return undefined;
   return Math.min(...forks.map(({ backupPosition }) => backupPosition));
@@ -109,7 +109,7 @@ const unsharedRestorations = (of: Ancestry, other: Ancestry): readonly Restorati
  * Reads the market's identity and list of restorations from the newest readable full copy. Returns `undefined` if no
  * copy has readable metadata.
  */
-export async function originOf(objects: MarketObjects): Promise<Origin | undefined> {
+export async function readArchivedOrigin(objects: MarketObjects): Promise<MarketOrigin | undefined> {
   for (const copy of (await listCopies(objects)).copies.toReversed()) {
     try {
       for await (const { kind, bytes } of readChunks(openCopyAsFile(objects, copy)))

@@ -11,9 +11,9 @@ import { EntryError } from "../../../protocol/crash.ts";
 import type { EntryId } from "../../../replication/log/port.ts";
 import { BackupDamaged } from "../../backup/chunks.ts";
 import { type CheckedBackup, checkBackup, fillStore } from "../../backup/restore.ts";
-import { loadKnownRows, readBatch } from "../../store/entry-input.ts";
+import { loadRowsForEntries, readBatch } from "../../store/entry-input.ts";
 import type { Store } from "../../store/port.ts";
-import { type Inventory, lastArchivedIndex } from "../maintenance/inventory.ts";
+import { type ArchiveInventory, lastArchivedIndex } from "../maintenance/inventory.ts";
 import { readSegments } from "../maintenance/read-segments.ts";
 import { type FullCopy, openCopyAsFile } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
@@ -21,7 +21,7 @@ import { contiguousSegmentsAfter, type SegmentContents } from "../objects/segmen
 
 export interface ArchivedMarket {
   readonly objects: MarketObjects;
-  readonly inventory: Inventory;
+  readonly inventory: ArchiveInventory;
 }
 
 /** The reason given in messages when a market's archive folder cannot be replayed at all. */
@@ -69,7 +69,7 @@ export async function findIntactCopy(
  * Loads a full copy into an empty store, and applies the archived log entries up to the time `untilMs`, or to the
  * archive's end. If the replay had to stop earlier, `problem` in the result says why.
  */
-export async function replay(
+export async function replayArchive(
   { objects, inventory }: ArchivedMarket,
   { copy, backup }: IntactCopy,
   untilMs: number,
@@ -116,7 +116,7 @@ async function applySegment(
       id,
       batch: payload.length === 0 ? undefined : readBatch(payload, id.index),
     }));
-  const known = await loadKnownRows(replayed, decoded);
+  const known = await loadRowsForEntries(replayed, decoded);
   let beyond: Market | undefined;
   for (const { id, batch } of decoded) {
     if (batch === undefined) continue;
@@ -153,7 +153,7 @@ export async function appendEntry(
   batch: Batch<Command>,
   body?: Hash128,
 ): Promise<readonly Reply[]> {
-  const known = await loadKnownRows(replayed, [{ batch }]);
+  const known = await loadRowsForEntries(replayed, [{ batch }]);
   const withBody = body === undefined ? schema : { ...schema, bodyHash: () => body };
   const { rows, replies } = applyBatch(withBody, replayed.market, batch, known);
   replayed.last = { ...replayed.last, index: logIndex(replayed.last.index + 1) };

@@ -6,13 +6,13 @@ import { CommandFailure, exitCodes } from "../../../lib/command-line/command-fai
 import { isoTime } from "../../../lib/iso-time.ts";
 import { counters, marketState } from "../../../market/state/market.ts";
 import { newOrderNumber } from "../../../market/state/order-numbers.ts";
-import type { Branches } from "../../../protocol/restoration.ts";
+import type { HistoryBranches } from "../../../protocol/restoration.ts";
 import type { FilledStoreState } from "../../backup/restored-replicas.ts";
-import { restorationOf, restoredAtMs, restoredState } from "../../backup/restored-state.ts";
+import { newRestoration, restoredAtMs, restoredState } from "../../backup/restored-state.ts";
 import type { Store } from "../../store/port.ts";
 import { lastArchivedIndex } from "../maintenance/inventory.ts";
-import { branchesCover, branchesOf, maxPerKey } from "./branches.ts";
-import { type CarryOverSummary, carryOverChanges, summarize } from "./carry.ts";
+import { branchesContain, handledBranches, maxPerKey } from "./branches.ts";
+import { type CarryOverSummary, carryOverChanges, summarizeCarryOver } from "./carry.ts";
 import {
   type HistoryReadOptions,
   type KeptHistory,
@@ -26,16 +26,16 @@ import {
   findIntactCopy,
   type IntactCopy,
   type ReplayedMarket,
-  replay,
+  replayArchive,
 } from "./replay.ts";
-import { applyProtectingCommands, runAll, runAsRestorer } from "./rewind.ts";
+import { applyProtectingCommands, runAllAsRestorer, runAsRestorer } from "./rewind.ts";
 import { refuseShippedRequests } from "./shipped-requests.ts";
-import { skippingCommands } from "./used-numbers.ts";
+import { commandsToSkipUsedNumbers } from "./used-numbers.ts";
 import { type WriteOffResult, writeOffParcels } from "./write-off-parcels.ts";
 
 export const untilNewest = Number.POSITIVE_INFINITY;
 
-export interface ArchiveRestore extends HistoryReadOptions {
+export interface ArchiveRestoreOptions extends HistoryReadOptions {
   readonly archive: ArchivedMarket;
   /** The time to restore to, in Unix milliseconds, or `untilNewest`. */
   readonly untilMs: number;
@@ -51,7 +51,11 @@ const restoreFailure = (message: string, ...advice: string[]): CommandFailure =>
   new CommandFailure(exitCodes.verification, message, advice);
 
 /** Finds the full copy from which the restore starts. Throws `CommandFailure` if no usable copy is old enough. */
-export async function startingCopy({ archive, untilMs, warn }: ArchiveRestore): Promise<IntactCopy> {
+export async function findStartingCopy({
+  archive,
+  untilMs,
+  warn,
+}: ArchiveRestoreOptions): Promise<IntactCopy> {
   const found = await findIntactCopy(archive, untilMs, warn);
   if (found !== undefined) return found;
   const next = archive.inventory.copies.find(({ atMs }) => atMs > untilMs);
@@ -63,12 +67,12 @@ export async function startingCopy({ archive, untilMs, warn }: ArchiveRestore): 
 }
 
 /** Replays the archive up to the requested time. Throws `CommandFailure` if a gap or damage comes first. */
-export async function replayToGoal(
-  { archive, untilMs }: ArchiveRestore,
+export async function replayToRestorePoint(
+  { archive, untilMs }: ArchiveRestoreOptions,
   copy: IntactCopy,
   store: Store,
 ): Promise<ReplayedMarket> {
-  const { problem, ...replayed } = await replay(archive, copy, untilMs, store);
+  const { problem, ...replayed } = await replayArchive(archive, copy, untilMs, store);
   if (problem === undefined) return replayed;
   const next = archive.inventory.copies.find(
     ({ index, atMs }) => index > replayed.last.index && atMs > untilMs,
@@ -80,7 +84,7 @@ export async function replayToGoal(
   );
 }
 
-export interface FilledFromArchive extends FilledStoreState {
+export interface ArchiveRestoreResult extends FilledStoreState {
   readonly atMs: number;
   /**
    * The kinds of the commands that the restore added to protect the market, such as erasures and skips of used order
@@ -95,28 +99,28 @@ export interface FilledFromArchive extends FilledStoreState {
 
 /** Fills an empty store with the initial state of the restored market. */
 export async function fillFromArchive(
-  restore: ArchiveRestore,
+  restore: ArchiveRestoreOptions,
   copy: IntactCopy,
   store: Store,
-): Promise<FilledFromArchive> {
-  const moment = await replayToGoal(restore, copy, store);
-  const { histories, accepted, isComplete } = await readHistories(restore, copy, moment);
+): Promise<ArchiveRestoreResult> {
+  const moment = await replayToRestorePoint(restore, copy, store);
+  const { histories, accepted, isComplete } = await readDroppedHistories(restore, copy, moment);
   const commands = [
-    ...skippingCommands(
+    ...commandsToSkipUsedNumbers(
       moment.market,
       histories.map(({ used }) => used),
       restore.warn,
     ),
     ...histories.flatMap((history) => history.commands),
   ];
-  const known = branchesOf(copy.backup.origin.restorations, moment.market.position);
-  const restoration = restorationOf(counters(moment.market));
+  const known = handledBranches(copy.backup.origin.restorations, moment.market.position);
+  const restoration = newRestoration(counters(moment.market));
   const state = restoredState(marketState(moment.market), restoration);
   await store.flush();
   await (await store.beginCopy()).install(moment.last.index, moment.last.term, state);
   const restored = { ...moment, market: restoreMarket(state) };
   // End any open import first: it locks the stock, and its items must get their ids before the restore skips ids.
-  if (histories.length > 0) await runAll(restored, endImport(restored.market));
+  if (histories.length > 0) await runAllAsRestorer(restored, endImport(restored.market));
   await applyProtectingCommands(restored, commands);
   const corrections = await applyCorrections(restored, histories, known, restore.undo ?? new Set());
   const carriedThrough = maxPerKey(histories.map(({ branches }) => branches));
@@ -138,12 +142,12 @@ export async function fillFromArchive(
 async function applyCorrections(
   restored: ReplayedMarket,
   histories: readonly KeptHistory[],
-  known: Branches,
+  known: HistoryBranches,
   undo: ReadonlySet<string>,
-): Promise<Pick<FilledFromArchive, "carried" | "writtenOff">> {
+): Promise<Pick<ArchiveRestoreResult, "carried" | "writtenOff">> {
   const dismissed = new Set(histories.flatMap((history) => history.dismissed ?? []));
   const isDue = ({ origin }: { readonly origin: number }): boolean =>
-    !branchesCover(known, origin) && !dismissed.has(origin);
+    !branchesContain(known, origin) && !dismissed.has(origin);
   const later = histories.flatMap(({ changes }) => changes).filter(isDue);
   const byOrigin = new Map(
     histories.flatMap((history) => history.parcels).map((each) => [each.origin, each]),
@@ -163,7 +167,7 @@ async function applyCorrections(
   const writtenOff = await writeOffParcels(restored, { parcels, abandonedHolds }, outcomes);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: false });
   await refuseShippedRequests(restored, parcels);
-  const { counts, uncarried } = summarize(outcomes);
+  const { counts, uncarried } = summarizeCarryOver(outcomes);
   return {
     carried: { counts, uncarried: [...uncarried, ...writtenOff.uncarried, ...beyondDamage] },
     writtenOff,
@@ -174,7 +178,11 @@ async function applyCorrections(
  * Reads the histories that the restore drops: the source market's after the restore point, and those of related
  * markets. The result's `accepted` is explained at `Restoration`.
  */
-async function readHistories(restore: ArchiveRestore, copy: IntactCopy, moment: ReplayedMarket) {
+async function readDroppedHistories(
+  restore: ArchiveRestoreOptions,
+  copy: IntactCopy,
+  moment: ReplayedMarket,
+) {
   const { archive, untilMs, relatives = [] } = restore;
   const { cluster, restorations } = copy.backup.origin;
   const accepted = { ...restore.accepted, [cluster]: lastArchivedIndex(archive.inventory) };

@@ -9,15 +9,15 @@ import { assert } from "../../../lib/assert.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { AnyChange } from "../../../market/changes/change.ts";
-import { personalRow, withoutCustomer } from "../../../market/changes/erased-rows.ts";
+import { personalRowOf, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
 import { isHidden } from "../../../market/items/item-table.ts";
 import type { Market } from "../../../market/state/market.ts";
 import { accessSince, correctionsSince } from "../../../market/versions.ts";
 import { decodeRange } from "../../store/row-ranges.ts";
 import { restoreActor } from "./irreversible.ts";
-import { laterEntries } from "./later-entries.ts";
-import { changePages, changesAfter } from "./newest-state.ts";
+import { readEntriesAfter } from "./later-entries.ts";
+import { readChangePages, readChangesAfter } from "./newest-state.ts";
 import { type ArchivedMarket, appendEntry, type ReplayedMarket } from "./replay.ts";
 
 const featureRewinds = schema.features.flatMap(({ rewind }) => rewind ?? []);
@@ -44,7 +44,7 @@ const commandsToRepeat = (market: Market, command: AnyCommand): readonly AnyComm
  * customers. In the result, `isComplete` says whether all later entries could be read. Erasures found after a damaged
  * part of the archive are also applied to `newest`.
  */
-export async function protectingCommands(
+export async function collectProtectingCommands(
   archive: ArchivedMarket,
   moment: ReplayedMarket,
   newest: ReplayedMarket,
@@ -54,7 +54,7 @@ export async function protectingCommands(
   const [replayedThrough, through] = [newest.last.index, newest.market.position];
   const commands = featureRewinds.flatMap(({ carryOver }) => carryOver?.(market, newest.market) ?? []);
   let isComplete = true;
-  for await (const entry of laterEntries(archive, moment.last.index)) {
+  for await (const entry of readEntriesAfter(archive, moment.last.index)) {
     if ("missing" in entry) {
       isComplete = false;
       continue;
@@ -70,15 +70,15 @@ export async function protectingCommands(
   }
   // Add the commands for irreversible changes after the erasures, because the erasures do not apply to the rows that
   // those commands create.
-  for await (const rows of changePages(newest.store, { after: market.position, through })) {
+  for await (const rows of readChangePages(newest.store, { after: market.position, through })) {
     dropped?.changes(rows);
-    commands.push(...(await commandsForFinalChanges(moment, changesOf(rows))));
+    commands.push(...(await commandsForFinalChanges(moment, decodeChanges(rows))));
   }
   return { commands, isComplete };
 }
 
 /** The names of the items that are visible at the restore point, and hidden in the newest state. */
-export const revealedItems = (moment: Market, newest: Market): readonly string[] =>
+export const itemsHiddenLater = (moment: Market, newest: Market): readonly string[] =>
   moment.items.flatMap((item, i) => {
     const later = newest.items[i];
     return item && later && isHidden(later) && !isHidden(item) ? [item.name] : [];
@@ -88,19 +88,19 @@ export const revealedItems = (moment: Market, newest: Market): readonly string[]
  * Returns commands that repeat the irreversible changes, such as refused payments, that a related market made after a
  * position. Customer data is removed from them, because another market may have erased those customers.
  */
-export async function finalCommands(
+export async function collectIrreversibleCommands(
   moment: ReplayedMarket,
   relative: ReplayedMarket,
   after: Position,
 ): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
-  for await (const { changes } of changesAfter(relative, after))
+  for await (const { changes } of readChangesAfter(relative, after))
     commands.push(...(await commandsForFinalChanges(moment, changes.map(anonymizeChange))));
   return commands;
 }
 
 function anonymizeChange(change: AnyChange): AnyChange {
-  const row = personalRow(schema, change);
+  const row = personalRowOf(schema, change);
   return row === undefined
     ? change
     : { ...change, [schema.personalField(change) as string]: withoutCustomer(row) };
@@ -117,14 +117,14 @@ async function commandsForFinalChanges(
     const key = final.change.key?.(change);
     const own: AnyChange[] = [];
     if (key !== undefined)
-      for await (const row of changesAfter(moment, position(0), { key })) own.push(...row.changes);
+      for await (const row of readChangesAfter(moment, position(0), { key })) own.push(...row.changes);
     const command = final.keep(change, own);
     if (command !== undefined) commands.push(command);
   }
   return commands;
 }
 
-const changesOf = (rows: Uint8Array): readonly AnyChange[] =>
+const decodeChanges = (rows: Uint8Array): readonly AnyChange[] =>
   [...decodeRange(rows, readChangeRow)].flatMap(({ changes }) => changes);
 
 /** Upgrades the restored market to this version of the rules, unless it already has this version or a later one. */
@@ -157,12 +157,15 @@ export async function runAsRestorer<Given extends AnyCommand>(
 }
 
 /** Applies the commands in order, ignoring refusals. */
-export async function runAll(restored: ReplayedMarket, commands: Iterable<AnyCommand>): Promise<void> {
+export async function runAllAsRestorer(
+  restored: ReplayedMarket,
+  commands: Iterable<AnyCommand>,
+): Promise<void> {
   for (const command of commands) await runAsRestorer(restored, command);
 }
 
 /**
- * Applies the commands that protect the market or its customers (see `protectingCommands`). The market must accept
+ * Applies the commands that protect the market or its customers (see `collectProtectingCommands`). The market must accept
  * every one of them.
  */
 export async function applyProtectingCommands(

@@ -23,19 +23,19 @@ import {
 } from "../../../app/reserved-stock.ts";
 import { schema } from "../../../app/schema.ts";
 import type { ItemId } from "../../../lib/units.ts";
-import { defaultLocation, stockAt, stocksOf } from "../../../market/items/item-stock.ts";
+import { defaultLocation, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
 import { itemWithId } from "../../../market/state/market.ts";
 import { partsOf } from "../../../market/tables/order-line.ts";
-import { applyCarriedChange, type Outcomes } from "./carry.ts";
+import { applyCarriedChange, type CarryOutcomes } from "./carry.ts";
 import {
   type DroppedParcel,
   type DroppedShipping,
-  excessParcelOf,
+  findExcessParcel,
   type ShippedUnits,
 } from "./dropped-parcels.ts";
 import type { LaterChange, UncarriedChange } from "./later-changes.ts";
 import type { ReplayedMarket } from "./replay.ts";
-import { runAll, runAsRestorer } from "./rewind.ts";
+import { runAllAsRestorer, runAsRestorer } from "./rewind.ts";
 
 export interface WriteOffResult {
   readonly units: number;
@@ -43,7 +43,7 @@ export interface WriteOffResult {
   readonly uncarried: readonly UncarriedChange[];
 }
 
-interface Shortage extends ShippedUnits {
+interface PendingWriteOff extends ShippedUnits {
   readonly parcel: DroppedParcel;
   /** How many of the shipped units have not yet been written off. */
   left: number;
@@ -64,26 +64,27 @@ interface ReleasableUnits {
 export async function writeOffParcels(
   restored: ReplayedMarket,
   dropped: DroppedShipping,
-  outcomes: Outcomes,
+  outcomes: CarryOutcomes,
 ): Promise<WriteOffResult> {
   const { market } = restored;
   const parcels = [...dropped.parcels];
   for (const [later, outcome] of outcomes) {
-    const excess = outcome === "conflict" && (await excessParcelOf(restored, later));
+    const excess = outcome === "conflict" && (await findExcessParcel(restored, later));
     if (excess) parcels.push(excess);
   }
   if (parcels.length === 0) return { units: 0, endedHolds: 0, uncarried: [] };
-  await runAll(restored, endExpiredHolds(market));
+  await runAllAsRestorer(restored, endExpiredHolds(market));
   const active = activeHolds(market);
   const holdsBefore = active.size;
-  for (const { hold } of parcels) if (hold !== undefined) await runAll(restored, endHold(market, hold));
+  for (const { hold } of parcels)
+    if (hold !== undefined) await runAllAsRestorer(restored, endHold(market, hold));
   const all = parcels.flatMap((parcel) =>
     parcel.parts.map((part) => ({ ...part, parcel, left: part.quantity })),
   );
 
-  const abandoned = heldUnits(
+  const abandoned = releasableHeldUnits(
     dropped.abandonedHolds.flatMap((id) => active.get(id) ?? []),
-    ({ hold }) => runAll(restored, endHold(market, hold)),
+    ({ hold }) => runAllAsRestorer(restored, endHold(market, hold)),
   );
   const byShelf = Map.groupBy(abandoned, ({ id, location = defaultLocation }) => `${id} ${location}`);
   for (const shortage of all)
@@ -91,8 +92,13 @@ export async function writeOffParcels(
       await coverShortage(restored, shortage, [location], byShelf.get(`${shortage.id} ${location}`));
 
   const uncovered = all.filter(({ left }) => left > 0);
-  const others = heldUnits([...active.values()], ({ hold }) => runAll(restored, withdrawHold(market, hold)));
-  const byItem = Map.groupBy([...others, ...undoneUnits(restored, outcomes), ...abandoned], ({ id }) => id);
+  const others = releasableHeldUnits([...active.values()], ({ hold }) =>
+    runAllAsRestorer(restored, withdrawHold(market, hold)),
+  );
+  const byItem = Map.groupBy(
+    [...others, ...unitsOfUndoneChanges(restored, outcomes), ...abandoned],
+    ({ id }) => id,
+  );
   for (const shortage of uncovered)
     await coverShortage(restored, shortage, sellingLocations(restored, shortage.id), byItem.get(shortage.id));
 
@@ -117,7 +123,7 @@ export async function writeOffParcels(
  */
 async function coverShortage(
   restored: ReplayedMarket,
-  shortage: Shortage,
+  shortage: PendingWriteOff,
   locations: readonly string[],
   reserves: ReleasableUnits[] = [],
 ): Promise<void> {
@@ -129,11 +135,15 @@ async function coverShortage(
 }
 
 const sellingLocations = ({ market }: ReplayedMarket, id: ItemId): readonly string[] =>
-  stocksOf(itemWithId(market, id))
+  stockByLocation(itemWithId(market, id))
     .filter(({ isAside }) => !isAside)
     .map(({ location }) => location);
 
-async function takeFreeUnits(restored: ReplayedMarket, shortage: Shortage, location: string): Promise<void> {
+async function takeFreeUnits(
+  restored: ReplayedMarket,
+  shortage: PendingWriteOff,
+  location: string,
+): Promise<void> {
   const { id, left, parcel } = shortage;
   const units = Math.min(left, stockAt(itemWithId(restored.market, id), location).quantity);
   if (units === 0) return;
@@ -150,7 +160,7 @@ async function takeFreeUnits(restored: ReplayedMarket, shortage: Shortage, locat
     shortage.left -= units;
 }
 
-const heldUnits = (
+const releasableHeldUnits = (
   holds: readonly HoldRow[],
   end: (hold: HoldRow) => Promise<void>,
 ): readonly ReleasableUnits[] =>
@@ -160,7 +170,7 @@ const heldUnits = (
  * Lists the units that could be freed by applying the changes that the operator chose to undo. The list is used from
  * its end, so the oldest change is placed last.
  */
-function undoneUnits(restored: ReplayedMarket, outcomes: Outcomes): readonly ReleasableUnits[] {
+function unitsOfUndoneChanges(restored: ReplayedMarket, outcomes: CarryOutcomes): readonly ReleasableUnits[] {
   const redo = async (later: LaterChange): Promise<void> => {
     if (outcomes.get(later) !== "undone") return;
     outcomes.set(

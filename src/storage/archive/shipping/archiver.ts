@@ -13,8 +13,8 @@ import { isSourceFailure } from "../../../protocol/recovery-advice.ts";
 import { listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { isCopyRequested } from "./copy-request.ts";
-import { readFork } from "./fork-note.ts";
-import { acknowledgedLosses, readNote, standingWarnings, writeNote } from "./local-notes.ts";
+import { readForkNote } from "./fork-note.ts";
+import { readAcknowledgedLosses, readNote, readStandingWarnings, writeNote } from "./local-notes.ts";
 import { type MaintenanceRunner, MaintenanceSchedule } from "./maintenance-schedule.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
 
@@ -34,7 +34,7 @@ interface ArchiverPorts extends MaintenanceRunner {
 /**
  * Records that the log entries up to index `through` have been waiting to be archived since the Unix time `sinceMs`.
  */
-interface Lag {
+interface LagNote {
   readonly through: number;
   readonly sinceMs: number;
 }
@@ -49,15 +49,15 @@ export class Archiver {
   readonly #host: ArchiverHost;
   readonly #ports: ArchiverPorts;
   readonly #maintenance: MaintenanceSchedule;
-  readonly #lagKey: string;
-  readonly #lagResumed: Promise<void>;
-  #notedLag: Lag | undefined;
+  readonly #lagNoteKey: string;
+  readonly #savedLagLoaded: Promise<void>;
+  #savedLag: LagNote | undefined;
   #warnings: ReadonlyMap<string, ArchiveWarning> = new Map();
-  #acknowledged: ArchiveLosses | undefined;
-  #notesDueMs = 0;
+  #acknowledgedLosses: ArchiveLosses | undefined;
+  #nextNotesSyncMs = 0;
   #wasFailing = false;
-  #knownDamage: string | undefined;
-  #knownCopyAtMs: number | undefined;
+  #reportedDamage: string | undefined;
+  #lastSeenCopyAtMs: number | undefined;
 
   constructor({ location, keepDays }: Omit<ArchiveConfig, "data">, host: ArchiverHost, ports: ArchiverPorts) {
     this.#location = location;
@@ -67,14 +67,14 @@ export class Archiver {
     this.shipper = new Shipper({
       ...host,
       ...ports,
-      isForked: async () => (await readFork(ports.notes, location)) !== undefined,
+      isForked: async () => (await readForkNote(ports.notes, location)) !== undefined,
       onGap: (warning) => {
         if (warning !== undefined) host.warn(warning);
-        this.#maintenance.hurry();
+        this.#maintenance.rescheduleAfterGap();
       },
     });
-    this.#lagKey = `lag-of-${host.name}.json`;
-    this.#lagResumed = this.#resumeLag();
+    this.#lagNoteKey = `lag-of-${host.name}.json`;
+    this.#savedLagLoaded = this.#loadSavedLag();
   }
 
   get status(): ArchiveStatus {
@@ -84,7 +84,7 @@ export class Archiver {
       lagMs: Math.round(this.shipper.lagMs),
       ...this.#maintenance.survey,
       warnings: [...this.#warnings.values()],
-      ...(this.#acknowledged && { acknowledged: this.#acknowledged }),
+      ...(this.#acknowledgedLosses && { acknowledged: this.#acknowledgedLosses }),
       ...(problem !== undefined && { problem }),
     };
   }
@@ -98,13 +98,13 @@ export class Archiver {
         `The archive ${this.#location} ${isSourceFailure(problem) ? "gets no full copy" : "is not written"}: ${problem}`,
       );
     this.#wasFailing = problem !== undefined;
-    if (damaged !== undefined && damaged !== this.#knownDamage)
+    if (damaged !== undefined && damaged !== this.#reportedDamage)
       warn(`The archive ${this.#location} has a damaged file: ${damaged}.`);
-    this.#knownDamage = damaged;
+    this.#reportedDamage = damaged;
     // After a new full copy, archive the log at once: the times just before the copy cannot be restored until the
     // archived log reaches it.
-    if (fullCopyAtMs !== this.#knownCopyAtMs) this.shipper.hurry();
-    this.#knownCopyAtMs = fullCopyAtMs;
+    if (fullCopyAtMs !== this.#lastSeenCopyAtMs) this.shipper.skipDelay();
+    this.#lastSeenCopyAtMs = fullCopyAtMs;
     // Run maintenance only once the archive is known to match this replica's log. A full copy from a diverged history
     // would corrupt the archive.
     if (this.shipper.isVerified) await this.#maintenance.poll(log.leadership.leading, this.shipper.cursor);
@@ -116,64 +116,64 @@ export class Archiver {
    */
   async syncNotes(): Promise<void> {
     const { notes, now } = this.#ports;
-    if (now() < this.#notesDueMs) return;
-    this.#notesDueMs = Number.POSITIVE_INFINITY;
+    if (now() < this.#nextNotesSyncMs) return;
+    this.#nextNotesSyncMs = Number.POSITIVE_INFINITY;
     try {
       const known = this.#warnings;
-      this.#warnings = await standingWarnings(notes);
+      this.#warnings = await readStandingWarnings(notes);
       for (const [key, { title, meaning, advice }] of this.#warnings)
         if (!known.has(key)) this.#host.warn(`The archive ${title}. ${meaning} ${advice}`);
-      this.#maintenance.hasOpenCheck = [...this.#warnings.values()].some(
+      this.#maintenance.hasUncomparedFolder = [...this.#warnings.values()].some(
         ({ isProvisional }) => isProvisional,
       );
-      this.#acknowledged = await acknowledgedLosses(notes);
+      this.#acknowledgedLosses = await readAcknowledgedLosses(notes);
       this.#maintenance.setCopyRequested(await isCopyRequested(notes));
-      await this.#noteLag(this.shipper.problem === undefined ? archiveLagMaxMs : 0);
+      await this.#saveLag(this.shipper.problem === undefined ? archiveLagMaxMs : 0);
     } catch {
       // Ignore the error: the log and the store already report a failing data directory.
     }
-    this.#notesDueMs = now() + syncNotesEveryMs;
+    this.#nextNotesSyncMs = now() + syncNotesEveryMs;
   }
 
   /** Archives the remaining log entries before the replica stops. Gives up when `timeout` resolves. */
   async close(timeout: Promise<void>): Promise<void> {
     await Promise.race([this.shipper.flush(), timeout]);
-    await this.#noteLag(0).catch(() => {});
+    await this.#saveLag(0).catch(() => {});
     if (this.shipper.lagMs > 0 && this.#host.log.leadership.leading)
       this.#host.warn(
         `The archive ${this.#location} lacks the market's newest changes. They will be archived when the market runs again.`,
       );
-    if (this.#host.log.leadership.leading && (await Promise.race([this.#lacksCopy(), timeout])))
+    if (this.#host.log.leadership.leading && (await Promise.race([this.#hasNoFullCopy(), timeout])))
       this.#host.warn(
         `The archive ${this.#location} has no full copy of this market yet, so the market cannot be restored from it. Keep the data directory, start the market again, and run \`bazaar archive copy\`.`,
       );
   }
 
   /** Whether the archive has no full copy. Resolves to `false` if the archive cannot be listed. */
-  async #lacksCopy(): Promise<boolean> {
+  async #hasNoFullCopy(): Promise<boolean> {
     if (this.status.fullCopyAtMs !== undefined) return false;
     const listed = await listCopies(this.#ports.objects).catch(() => undefined);
     return listed?.copies.length === 0;
   }
 
-  async #resumeLag(): Promise<void> {
-    const lag = await readNote<Lag>(this.#ports.notes, this.#lagKey).catch(() => undefined);
+  async #loadSavedLag(): Promise<void> {
+    const lag = await readNote<LagNote>(this.#ports.notes, this.#lagNoteKey).catch(() => undefined);
     if (lag !== undefined) this.shipper.resumeLag(lag.through, Math.max(0, Date.now() - lag.sinceMs));
-    this.#notedLag = lag;
+    this.#savedLag = lag;
   }
 
   /** Saves the archive's lag in a local note for the next start, unless the lag is at most `usualMs`. */
-  async #noteLag(usualMs: number): Promise<void> {
-    await this.#lagResumed;
+  async #saveLag(usualMs: number): Promise<void> {
+    await this.#savedLagLoaded;
     const { notes } = this.#ports;
     const { lagMs, cursor } = this.shipper;
-    if (this.#notedLag !== undefined && (lagMs === 0 || cursor > this.#notedLag.through)) {
-      await notes.delete(this.#lagKey);
-      this.#notedLag = undefined;
+    if (this.#savedLag !== undefined && (lagMs === 0 || cursor > this.#savedLag.through)) {
+      await notes.delete(this.#lagNoteKey);
+      this.#savedLag = undefined;
     }
-    if (this.#notedLag !== undefined || lagMs <= usualMs) return;
+    if (this.#savedLag !== undefined || lagMs <= usualMs) return;
     const lag = { through: this.#host.applied().index, sinceMs: Date.now() - lagMs };
-    await writeNote(notes, this.#lagKey, lag);
-    this.#notedLag = lag;
+    await writeNote(notes, this.#lagNoteKey, lag);
+    this.#savedLag = lag;
   }
 }

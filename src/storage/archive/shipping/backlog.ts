@@ -4,29 +4,29 @@
  * Bounds the number of timestamps in the backlog. Entries added within `everyMs` share one timestamp. Once there are
  * `most` timestamps, further entries share the last one.
  */
-const markLimits = { everyMs: 100, most: 600 } as const;
+const timestampLimits = { everyMs: 100, most: 600 } as const;
 
-export class Backlog {
-  #marks: { through: number; readonly sinceMs: number }[] = [];
+export class ArchiveBacklog {
+  #timestamps: { through: number; readonly sinceMs: number }[] = [];
 
   add(index: number, nowMs: number): void {
-    const last = this.#marks.at(-1);
+    const last = this.#timestamps.at(-1);
     if (
       last !== undefined &&
-      (nowMs - last.sinceMs < markLimits.everyMs || this.#marks.length >= markLimits.most)
+      (nowMs - last.sinceMs < timestampLimits.everyMs || this.#timestamps.length >= timestampLimits.most)
     )
       last.through = index;
-    else this.#marks.push({ through: index, sinceMs: nowMs });
+    else this.#timestamps.push({ through: index, sinceMs: nowMs });
   }
 
   /** Records that the entries up to `through` have waited since `sinceMs`, which is earlier than all recorded times. */
   prepend(through: number, sinceMs: number): void {
-    this.#marks.unshift({ through, sinceMs });
+    this.#timestamps.unshift({ through, sinceMs });
   }
 
   /** How long the first entry after the log index `archived` has been waiting. Returns 0 if no such entry exists. */
   ageMs(archived: number, nowMs: number): number {
-    while ((this.#marks[0]?.through ?? Number.POSITIVE_INFINITY) <= archived) this.#marks.shift();
-    return nowMs - (this.#marks[0]?.sinceMs ?? nowMs);
+    while ((this.#timestamps[0]?.through ?? Number.POSITIVE_INFINITY) <= archived) this.#timestamps.shift();
+    return nowMs - (this.#timestamps[0]?.sinceMs ?? nowMs);
   }
 }

@@ -8,10 +8,14 @@ import { readNote, writeNote } from "./local-notes.ts";
 const forkNoteKey = "fork.json";
 
 /** The log index at which the archive folder ended when the divergence was found; `undefined` if the data has not diverged. */
-export async function readFork(notes: MarketObjects, location: string): Promise<number | undefined> {
+export async function readForkNote(notes: MarketObjects, location: string): Promise<number | undefined> {
   const note = await readNote<{ location: string; end: number }>(notes, forkNoteKey);
   return note?.location === location ? note.end : undefined;
 }
 
-export const noteFork = (notes: MarketObjects, location: string, end: number | undefined): Promise<void> =>
+export const updateForkNote = (
+  notes: MarketObjects,
+  location: string,
+  end: number | undefined,
+): Promise<void> =>
   end === undefined ? notes.delete(forkNoteKey) : writeNote(notes, forkNoteKey, { location, end });

@@ -4,22 +4,22 @@
  */
 import type { ArchiveLosses, ArchiveWarning } from "../../../protocol/archive.ts";
 import { DirectoryObjects } from "../objects/directory-objects.ts";
-import { ArchiveFailure, keysOf, type MarketObjects, objectsInFolder } from "../objects/objects.ts";
+import { ArchiveFailure, listKeys, type MarketObjects, objectsInFolder } from "../objects/objects.ts";
 import { writeAcceptedLoss } from "./accepted.ts";
 
 const warningsFolder = "warnings/";
-const lossesKey = "acknowledged-losses.json";
+const lossesNoteKey = "acknowledged-losses.json";
 
-export const notesIn = (data: string): MarketObjects =>
+export const openArchiveNotes = (data: string): MarketObjects =>
   objectsInFolder(new DirectoryObjects(data), "archive-notes/");
 
 /**
  * Deletes all archive notes in a data directory. Use it on a directory without a market, where an interrupted start may
  * have left notes.
  */
-export async function forgetNotes(data: string): Promise<void> {
-  const notes = notesIn(data);
-  for (const key of await keysOf(notes, "")) await notes.delete(key);
+export async function deleteArchiveNotes(data: string): Promise<void> {
+  const notes = openArchiveNotes(data);
+  for (const key of await listKeys(notes, "")) await notes.delete(key);
 }
 
 /** Reads a note. Returns `undefined` if it is missing or damaged. */
@@ -37,10 +37,10 @@ export const writeNote = (notes: MarketObjects, key: string, note: unknown): Pro
 
 /** Records the losses that the operator has acknowledged, replacing the previous record. */
 export const acknowledgeLosses = (notes: MarketObjects, losses: ArchiveLosses): Promise<void> =>
-  writeNote(notes, lossesKey, losses);
+  writeNote(notes, lossesNoteKey, losses);
 
-export const acknowledgedLosses = (notes: MarketObjects): Promise<ArchiveLosses | undefined> =>
-  readNote(notes, lossesKey);
+export const readAcknowledgedLosses = (notes: MarketObjects): Promise<ArchiveLosses | undefined> =>
+  readNote(notes, lossesNoteKey);
 
 /** Raises a warning that stays until the operator acknowledges it. It replaces any warning of the same name. */
 export const raiseWarning = (notes: MarketObjects, name: string, warning: ArchiveWarning): Promise<void> =>
@@ -54,7 +54,7 @@ export const withdrawWarning = (notes: MarketObjects, name: string): Promise<voi
  * is recorded as accepted.
  */
 export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonly ArchiveWarning[]> {
-  const warnings = await standingWarnings(notes);
+  const warnings = await readStandingWarnings(notes);
   for (const [key, { accepts }] of warnings) {
     if (accepts !== undefined) await writeAcceptedLoss(notes, accepts.id, accepts.index);
     await notes.delete(key);
@@ -65,9 +65,11 @@ export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonl
 /**
  * Reads the archive warnings that the operator has not acknowledged yet, in a map by the key of each warning's note.
  */
-export async function standingWarnings(notes: MarketObjects): Promise<ReadonlyMap<string, ArchiveWarning>> {
+export async function readStandingWarnings(
+  notes: MarketObjects,
+): Promise<ReadonlyMap<string, ArchiveWarning>> {
   const warnings = new Map<string, ArchiveWarning>();
-  for (const key of await keysOf(notes, warningsFolder)) {
+  for (const key of await listKeys(notes, warningsFolder)) {
     const warning = key.endsWith(".json") && (await readNote<ArchiveWarning>(notes, key));
     if (warning) warnings.set(key, warning);
   }

@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { type ArchiveSurvey, maintenanceEveryMs } from "../../../protocol/archive.ts";
 
-const times = {
+const maintenanceTimings = {
   /** The shortest and longest pause between runs while the archive cannot be restored. The pause doubles each time. */
   retryMs: [2_000, 60_000],
   /** A follower waits this long, so that the leader runs maintenance first. */
@@ -33,30 +33,30 @@ export interface MaintenanceRunner {
 
 export class MaintenanceSchedule {
   readonly #runner: MaintenanceRunner;
-  readonly #everyMs: number;
-  #surveyor = randomUUID();
+  readonly #intervalMs: number;
+  #surveyorId = randomUUID();
   #runningSinceMs: number | undefined;
-  #dueMs: number | undefined;
-  #retryMs: number = times.retryMs[0];
+  #nextRunMs: number | undefined;
+  #retryPauseMs: number = maintenanceTimings.retryMs[0];
   #failure: string | undefined;
   #isCopyRequested = false;
-  #recheckMs: number = times.retryMs[0];
+  #recomparePauseMs: number = maintenanceTimings.retryMs[0];
   /**
    * Whether some folder of the archive could not yet be compared with this host's data. Maintenance is then retried
    * with exponential backoff.
    */
-  hasOpenCheck = false;
+  hasUncomparedFolder = false;
   /** The archive's state as last reported by a maintenance run. */
   survey: ArchiveSurvey | undefined;
 
   constructor(keepDays: number, runner: MaintenanceRunner) {
     this.#runner = runner;
-    this.#everyMs = maintenanceEveryMs(keepDays);
+    this.#intervalMs = maintenanceEveryMs(keepDays);
   }
 
   get problem(): string | undefined {
     const nowMs = this.#runner.now();
-    const isStuck = nowMs - (this.#runningSinceMs ?? nowMs) > times.runMs;
+    const isStuck = nowMs - (this.#runningSinceMs ?? nowMs) > maintenanceTimings.runMs;
     return isStuck
       ? "verifying the archive or taking a full copy has been running for over an hour"
       : this.#failure;
@@ -66,11 +66,11 @@ export class MaintenanceSchedule {
   async poll(isLeading: boolean, through: number): Promise<void> {
     const { now, runMaintenance } = this.#runner;
     if (this.#runningSinceMs !== undefined) return;
-    this.#dueMs ??= now();
-    if (now() < this.#dueMs + (isLeading ? 0 : times.followerMs)) return;
-    const surveyor = this.#surveyor;
+    this.#nextRunMs ??= now();
+    if (now() < this.#nextRunMs + (isLeading ? 0 : maintenanceTimings.followerMs)) return;
+    const surveyor = this.#surveyorId;
     const report = (survey: ArchiveSurvey): void => {
-      if (surveyor === this.#surveyor) this.survey = survey;
+      if (surveyor === this.#surveyorId) this.survey = survey;
     };
     this.#runningSinceMs = now();
     this.#failure = await runMaintenance({ through, surveyor, report }).then(
@@ -78,29 +78,33 @@ export class MaintenanceSchedule {
       ({ message }: Error) => message,
     );
     this.#runningSinceMs = undefined;
-    if (surveyor !== this.#surveyor) return;
+    if (surveyor !== this.#surveyorId) return;
     const isDone = this.#failure === undefined && this.survey?.isRestorable && !this.#isCopyRequested;
-    this.#dueMs = now() + (isDone ? this.#nextPauseMs() : this.#retryMs);
-    this.#retryMs = isDone ? times.retryMs[0] : Math.min(2 * this.#retryMs, times.retryMs[1]);
+    this.#nextRunMs = now() + (isDone ? this.#nextPauseMs() : this.#retryPauseMs);
+    this.#retryPauseMs = isDone
+      ? maintenanceTimings.retryMs[0]
+      : Math.min(2 * this.#retryPauseMs, maintenanceTimings.retryMs[1]);
   }
 
   #nextPauseMs(): number {
-    this.#recheckMs = this.hasOpenCheck ? Math.min(2 * this.#recheckMs, this.#everyMs) : times.retryMs[0];
-    return this.hasOpenCheck ? this.#recheckMs : this.#everyMs;
+    this.#recomparePauseMs = this.hasUncomparedFolder
+      ? Math.min(2 * this.#recomparePauseMs, this.#intervalMs)
+      : maintenanceTimings.retryMs[0];
+    return this.hasUncomparedFolder ? this.#recomparePauseMs : this.#intervalMs;
   }
 
   /** Requests another run soon, because the archive has a new gap that a run in progress may have missed. */
-  hurry(): void {
-    this.#dueMs = undefined;
-    this.#retryMs = times.retryMs[0];
-    this.#surveyor = randomUUID();
+  rescheduleAfterGap(): void {
+    this.#nextRunMs = undefined;
+    this.#retryPauseMs = maintenanceTimings.retryMs[0];
+    this.#surveyorId = randomUUID();
     if (this.survey !== undefined)
       this.survey = { ...this.survey, isRestorable: false, surveyedAtMs: Date.now() };
   }
 
   /** Records whether an operator is waiting for a full copy. */
   setCopyRequested(isRequested: boolean): void {
-    if (isRequested && !this.#isCopyRequested) this.#dueMs = undefined;
+    if (isRequested && !this.#isCopyRequested) this.#nextRunMs = undefined;
     this.#isCopyRequested = isRequested;
   }
 }

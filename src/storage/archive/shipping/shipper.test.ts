@@ -10,21 +10,21 @@ import { contiguousSegmentsAfter, decodeSegment, listSegments } from "../objects
 import { Shipper, type ShipperHost } from "./shipper.ts";
 
 /** A fake replica group: one committed log, and replicas that apply it, ship it to an archive and compact it. */
-class Group {
+class FakeReplicaGroup {
   readonly objects = new MemoryObjects();
   readonly entries: LogEntry[] = [];
   readonly warnings: (string | undefined)[] = [];
   nowMs = 0;
   leader = 0;
   /** Decides whether the next request to the archive fails. A failed write may still have stored its object. */
-  fails = (): boolean => false;
+  shouldFail = (): boolean => false;
 
-  commit(): void {
+  commitEntry(): void {
     const payload = encodeBatch(this.nowMs, []);
     this.entries.push({ index: logIndex(this.entries.length + 1), term: term(1), payload });
   }
 
-  replica(id: number, state = { applied: 0, compacted: 0, bytes: 0 }) {
+  startReplica(id: number, state = { applied: 0, compacted: 0, bytes: 0 }) {
     const group = this;
     const log = {
       get leadership() {
@@ -38,7 +38,7 @@ class Group {
         from <= state.compacted ? undefined : this.entries.slice(from - 1, Math.min(from + 4, state.applied)),
     } as unknown as ShipperHost["log"];
     const check = (): void => {
-      if (this.fails()) throw new ArchiveFailure("no answer");
+      if (this.shouldFail()) throw new ArchiveFailure("no answer");
     };
     const objects: ShipperHost["objects"] = {
       async put(key, bytes) {
@@ -70,12 +70,12 @@ class Group {
   async run(seconds: number, ...replicas: { step(): Promise<void> }[]): Promise<void> {
     for (let i = 0; i < 5 * seconds; i++) {
       this.nowMs += 200;
-      this.commit();
+      this.commitEntry();
       await Promise.all(replicas.map(({ step }) => step()));
     }
   }
 
-  async archivedAfter(index: number): Promise<number> {
+  async archivedThroughAfter(index: number): Promise<number> {
     return contiguousSegmentsAfter(await listSegments(this.objects), index).at(-1)?.last ?? index;
   }
 }
@@ -83,19 +83,19 @@ class Group {
 test("the archive gets every log entry, even while leaders change, replicas restart and storage requests fail", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = seededRandom(seed);
-    const group = new Group();
-    const replicas = [0, 1, 2].map((id) => group.replica(id));
+    const group = new FakeReplicaGroup();
+    const replicas = [0, 1, 2].map((id) => group.startReplica(id));
     await group.run(2, ...replicas);
-    group.fails = () => random() < 0.3;
+    group.shouldFail = () => random() < 0.3;
     for (let round = 0; round < 15; round++) {
       const id = Math.floor(3 * random());
       if (random() < 0.3) group.leader = Math.floor(4 * random());
-      if (random() < 0.3) replicas[id] = group.replica(id, replicas[id]?.state);
+      if (random() < 0.3) replicas[id] = group.startReplica(id, replicas[id]?.state);
       await group.run(1, ...replicas.filter(() => random() < 0.7));
     }
-    group.fails = () => false;
+    group.shouldFail = () => false;
     await group.run(5, ...replicas);
-    assert.ok((await group.archivedAfter(0)) >= group.entries.length - 15, `seed ${seed}`);
+    assert.ok((await group.archivedThroughAfter(0)) >= group.entries.length - 15, `seed ${seed}`);
     assert.deepEqual(group.warnings, [], `seed ${seed}`);
     for (const segment of await listSegments(group.objects)) {
       const { entries, stateHash } = await decodeSegment(segment, await group.objects.get(segment.key));
@@ -108,8 +108,8 @@ test("the archive gets every log entry, even while leaders change, replicas rest
 });
 
 test("followers archive nothing while the leader is archiving", async () => {
-  const group = new Group();
-  const replicas = [0, 1, 2].map((id) => group.replica(id));
+  const group = new FakeReplicaGroup();
+  const replicas = [0, 1, 2].map((id) => group.startReplica(id));
   await group.run(30, ...replicas);
   const segments = await listSegments(group.objects);
   assert.ok(
@@ -118,28 +118,28 @@ test("followers archive nothing while the leader is archiving", async () => {
 });
 
 test("while the archive fails, the log keeps unarchived entries up to its size limit; entries dropped beyond that are reported as a gap", async () => {
-  const group = new Group();
-  const replica = group.replica(0);
+  const group = new FakeReplicaGroup();
+  const replica = group.startReplica(0);
   await group.run(3, replica);
-  const before = await group.archivedAfter(0);
-  group.fails = () => true;
+  const before = await group.archivedThroughAfter(0);
+  group.shouldFail = () => true;
   await group.run(10, replica);
   assert.deepEqual([replica.shipper.problem, replica.state.compacted], ["no answer", before - 1]);
   assert.ok(replica.shipper.lagMs >= 9_800);
   replica.state.bytes = 1;
   await group.run(1, replica);
   replica.state.bytes = 0;
-  group.fails = () => false;
+  group.shouldFail = () => false;
   await group.run(5, replica);
   assert.match(`${group.warnings}`, new RegExp(`^The archive has a gap: .* from ${before + 1} on`));
   assert.equal(replica.shipper.problem, undefined);
-  assert.equal(await group.archivedAfter(0), before);
-  assert.ok((await group.archivedAfter(group.entries.length - 15)) >= group.entries.length - 6);
+  assert.equal(await group.archivedThroughAfter(0), before);
+  assert.ok((await group.archivedThroughAfter(group.entries.length - 15)) >= group.entries.length - 6);
 });
 
 test("the log shipper warns once when all objects of the archive have been deleted", async () => {
-  const group = new Group();
-  const replica = group.replica(0);
+  const group = new FakeReplicaGroup();
+  const replica = group.startReplica(0);
   await group.run(3, replica);
 
   group.objects.stored.clear();
@@ -148,11 +148,11 @@ test("the log shipper warns once when all objects of the archive have been delet
 });
 
 test("a replica whose data was rolled back refuses to write into the archive that holds the newer history", async () => {
-  const group = new Group();
-  await group.run(5, group.replica(0));
+  const group = new FakeReplicaGroup();
+  await group.run(5, group.startReplica(0));
   const keys = [...group.objects.stored.keys()];
   group.entries.length = 5;
-  const replica = group.replica(0, { applied: 5, compacted: 0, bytes: 0 });
+  const replica = group.startReplica(0, { applied: 5, compacted: 0, bytes: 0 });
   for (const seconds of [1, 10]) {
     await group.run(seconds, replica);
     assert.match(`${replica.shipper.problem}`, /another history/);

@@ -21,15 +21,15 @@ import type { LogEntry } from "../../../replication/log/port.ts";
 import { type MarketObjects, putVerified } from "../objects/objects.ts";
 import {
   contiguousSegmentsAfter,
+  describeSegment,
   encodeSegment,
-  fingerprintOf,
-  isIntact,
+  entryFingerprint,
+  isSegmentIntact,
   listSegments,
   parseSegmentKey,
   type Segment,
-  segmentOf,
 } from "../objects/segment.ts";
-import { Backlog } from "./backlog.ts";
+import { ArchiveBacklog } from "./backlog.ts";
 
 /**
  * How long a log entry waits before the leader or a follower archives it. If the only waiting entries are ticks, as in
@@ -42,19 +42,19 @@ const listingIntervals = { leaderMs: 10_000, followerMs: 60_000 } as const;
  * The number of newest segments that the leader reports to followers. Also the most segments that a shipper verifies
  * after one listing.
  */
-const recentSegments = 16;
+const recentSegmentsMax = 16;
 const retryMs = 1_000;
 /** The target size of a segment. The entry that reaches this size is the segment's last. */
-const segmentBytes = 2 * 1024 * 1024;
+const targetSegmentBytes = 2 * 1024 * 1024;
 /**
  * At startup, a shipper first searches for the archive's last segment within this many entries of the end of the log.
  */
-const recentEntries = 10_000;
+const startupSearchEntries = 10_000;
 /**
  * The most unarchived entries that the log retains. Bytes alone are not a sufficient limit, because an external log
  * engine's quota counts every entry, however small.
  */
-const heldEntriesMax = 500_000;
+const unarchivedEntriesMax = 500_000;
 
 const divergedHistoryProblem =
   "the archive has another history of this market, because the data directory was copied or replaced by an older one. The next start lists any archived sales that this data lacks. To continue with this data, give --archive a new location";
@@ -81,38 +81,38 @@ export interface ShipperHost {
 
 export class Shipper {
   readonly #host: ShipperHost;
-  readonly #commands = new Backlog();
-  readonly #ticks = new Backlog();
+  readonly #commandBacklog = new ArchiveBacklog();
+  readonly #tickBacklog = new ArchiveBacklog();
   /**
    * The log index up to which entries are in the archive, or were skipped. Until the archive is first listed, this is
    * the applied index at startup.
    */
   #cursor: number;
   /** The archived segment whose last entry has the index `#cursor`. */
-  #last: Segment | undefined;
+  #lastSegment: Segment | undefined;
   /**
    * The newest segment known at the previous listing of the archive, or else the first segment written since then. If
    * the next listing lacks this segment, the archive was emptied.
    */
-  #lastListed: Segment | undefined;
+  #lastListedSegment: Segment | undefined;
   /** Archived segments that come after the cursor, but are separated from it by missing entries. */
-  #later: readonly Segment[] = [];
-  #written: readonly string[] = [];
+  #segmentsAfterGap: readonly Segment[] = [];
+  #writtenKeys: readonly string[] = [];
   /** The Raft term whose leader is known to write to the same storage as this replica. */
-  #sharedTerm: number | undefined;
+  #sharedStorageTerm: number | undefined;
   /** Entries up to this log index are archived at once, without the usual delay. */
   #urgentThrough = 0;
-  #isLocated = false;
+  #hasFoundArchiveEnd = false;
   #isVerified = false;
-  #hasOtherHistory = false;
-  #listedMs = Number.NEGATIVE_INFINITY;
+  #hasDiverged = false;
+  #lastListedMs = Number.NEGATIVE_INFINITY;
   #failure: { readonly message: string; readonly atMs: number } | undefined;
-  #round: Promise<void> | undefined;
+  #runningRound: Promise<void> | undefined;
 
   constructor(host: ShipperHost) {
     this.#host = host;
     this.#cursor = host.applied().index;
-    this.#commands.add(this.#cursor, host.now());
+    this.#commandBacklog.add(this.#cursor, host.now());
   }
 
   /**
@@ -125,12 +125,12 @@ export class Shipper {
 
   /** The object keys of the newest segments that this replica has written and read back. */
   get written(): readonly string[] {
-    return this.#written;
+    return this.#writtenKeys;
   }
 
   /** Whether the shipper has reached the archive, and found that its history matches this replica's log. */
   get isVerified(): boolean {
-    return this.#isVerified && !this.#hasOtherHistory;
+    return this.#isVerified && !this.#hasDiverged;
   }
 
   /**
@@ -138,22 +138,22 @@ export class Shipper {
    * second, are ignored.
    */
   get lagMs(): number {
-    return this.#commands.ageMs(this.#isLocated ? this.#cursor : -1, this.#host.now());
+    return this.#commandBacklog.ageMs(this.#hasFoundArchiveEnd ? this.#cursor : -1, this.#host.now());
   }
 
   get problem(): string | undefined {
     const { leadership, lastIndex } = this.#host.log;
     const isAhead = !this.#isVerified && leadership.leading && this.#cursor > lastIndex;
-    return this.#hasOtherHistory || isAhead ? divergedHistoryProblem : this.#failure?.message;
+    return this.#hasDiverged || isAhead ? divergedHistoryProblem : this.#failure?.message;
   }
 
   /** Call this for each entry that the replica has applied. */
   add(index: LogIndex, hasCommands: boolean): void {
-    (hasCommands ? this.#commands : this.#ticks).add(index, this.#host.now());
+    (hasCommands ? this.#commandBacklog : this.#tickBacklog).add(index, this.#host.now());
   }
 
   /** Makes the next `poll` archive every entry that has been applied so far, without the usual delay. */
-  hurry(): void {
+  skipDelay(): void {
     this.#urgentThrough = this.#host.applied().index;
   }
 
@@ -162,7 +162,7 @@ export class Shipper {
    * archived.
    */
   resumeLag(through: number, lagMs: number): void {
-    this.#commands.prepend(through, this.#host.now() - lagMs);
+    this.#commandBacklog.prepend(through, this.#host.now() - lagMs);
   }
 
   /**
@@ -171,10 +171,10 @@ export class Shipper {
    */
   compactable(flushed: LogIndex): LogIndex {
     const { log, keptBytes } = this.#host;
-    if (this.#hasOtherHistory || log.stats.bytes >= keptBytes || flushed - this.#cursor > heldEntriesMax)
+    if (this.#hasDiverged || log.stats.bytes >= keptBytes || flushed - this.#cursor > unarchivedEntriesMax)
       return flushed;
     // Keep the entry at the cursor too, so that its fingerprint can be compared with the archive.
-    return logIndex(this.#isLocated ? Math.max(0, Math.min(flushed, this.#cursor - 1)) : 0);
+    return logIndex(this.#hasFoundArchiveEnd ? Math.max(0, Math.min(flushed, this.#cursor - 1)) : 0);
   }
 
   /**
@@ -183,15 +183,16 @@ export class Shipper {
    */
   poll(): Promise<void> {
     const isResting = this.#host.now() < (this.#failure?.atMs ?? Number.NEGATIVE_INFINITY) + retryMs;
-    if (!isResting && (!this.#isLocated || this.#failure !== undefined || this.#isDue())) this.#begin(false);
-    return this.#round ?? Promise.resolve();
+    if (!isResting && (!this.#hasFoundArchiveEnd || this.#failure !== undefined || this.#isDue()))
+      this.#startRound(false);
+    return this.#runningRound ?? Promise.resolve();
   }
 
   /** Archives every applied entry now, without waiting for other replicas to do so. */
   async flush(): Promise<void> {
-    await this.#round;
-    this.#begin(true);
-    await this.#round;
+    await this.#runningRound;
+    this.#startRound(true);
+    await this.#runningRound;
   }
 
   #isDue(): boolean {
@@ -199,41 +200,41 @@ export class Shipper {
     const waitMs = this.#host.log.leadership.leading ? shippingDelays.leaderMs : shippingDelays.followerMs;
     return (
       this.lagMs >= waitMs ||
-      this.#ticks.ageMs(this.#cursor, this.#host.now()) >= waitMs + shippingDelays.tickMs
+      this.#tickBacklog.ageMs(this.#cursor, this.#host.now()) >= waitMs + shippingDelays.tickMs
     );
   }
 
-  #begin(isFlush: boolean): void {
-    if (this.#round !== undefined || this.#hasOtherHistory) return;
-    this.#round = this.#ship(isFlush)
+  #startRound(isFlush: boolean): void {
+    if (this.#runningRound !== undefined || this.#hasDiverged) return;
+    this.#runningRound = this.#ship(isFlush)
       .then(() => {
         this.#failure = undefined;
       })
       .catch((error: unknown) => {
         // Only record the error: a failure of the archive must never stop the replica.
         this.#failure = { message: (error as Error).message, atMs: this.#host.now() };
-        this.#listedMs = Number.NEGATIVE_INFINITY;
+        this.#lastListedMs = Number.NEGATIVE_INFINITY;
       })
       .finally(() => {
-        this.#round = undefined;
+        this.#runningRound = undefined;
       });
   }
 
   async #ship(isFlush: boolean): Promise<void> {
     const { log, now, applied } = this.#host;
-    if (!this.#isLocated && (await this.#host.isForked?.())) {
-      this.#hasOtherHistory = true;
+    if (!this.#hasFoundArchiveEnd && (await this.#host.isForked?.())) {
+      this.#hasDiverged = true;
       return;
     }
     const knowsEnd = this.#isVerified && this.lagMs < shippingDelays.followerMs;
     if (!isFlush && !log.leadership.leading) await this.#followLeader();
-    else if (isFlush || !knowsEnd || now() >= this.#listedMs + listingIntervals.leaderMs)
-      await this.#follow();
+    else if (isFlush || !knowsEnd || now() >= this.#lastListedMs + listingIntervals.leaderMs)
+      await this.#followArchive();
     const goal = applied().index;
     const isWanted = isFlush || this.#isDue();
-    while (this.isVerified && this.#cursor < goal && (isWanted || this.#later.length > 0)) {
-      await this.#write();
-      await this.#advance(this.#later);
+    while (this.isVerified && this.#cursor < goal && (isWanted || this.#segmentsAfterGap.length > 0)) {
+      await this.#writeNextSegment();
+      await this.#advanceCursor(this.#segmentsAfterGap);
     }
   }
 
@@ -251,47 +252,48 @@ export class Shipper {
     );
     if (
       chain.length > 0 &&
-      term === this.#sharedTerm &&
-      now() < this.#listedMs + listingIntervals.followerMs
+      term === this.#sharedStorageTerm &&
+      now() < this.#lastListedMs + listingIntervals.followerMs
     ) {
-      await this.#advance(chain);
-      this.#lastListed = this.#last;
+      await this.#advanceCursor(chain);
+      this.#lastListedSegment = this.#lastSegment;
       if (!this.#isDue()) return;
     }
-    const listed = await this.#follow(written);
-    this.#sharedTerm = listed.some(({ key }) => key === chain.at(-1)?.key) ? term : undefined;
+    const listed = await this.#followArchive(written);
+    this.#sharedStorageTerm = listed.some(({ key }) => key === chain.at(-1)?.key) ? term : undefined;
   }
 
   /**
    * Lists the archive's newest segments, moves the cursor past them, and returns them. `readBack` has the object keys
    * of segments that are already verified.
    */
-  async #follow(readBack: readonly string[] = []): Promise<readonly Segment[]> {
+  async #followArchive(readBack: readonly string[] = []): Promise<readonly Segment[]> {
     const { objects, log, now, applied, onGap } = this.#host;
-    const isStart = !this.#isLocated;
+    const isStart = !this.#hasFoundArchiveEnd;
     let segments: readonly Segment[];
-    if (this.#isLocated) segments = await listSegments(objects, this.#lastListed?.last ?? this.#cursor);
+    if (this.#hasFoundArchiveEnd)
+      segments = await listSegments(objects, this.#lastListedSegment?.last ?? this.#cursor);
     else {
-      segments = await listSegments(objects, Math.max(0, log.lastIndex - recentEntries));
+      segments = await listSegments(objects, Math.max(0, log.lastIndex - startupSearchEntries));
       if (segments.length === 0) segments = (await listSegments(objects)).slice(-1);
       if (segments[0] !== undefined) this.#cursor = segments[0].first - 1;
-      this.#isLocated = true;
+      this.#hasFoundArchiveEnd = true;
     }
-    this.#listedMs = now();
+    this.#lastListedMs = now();
     const lacks = (known: Segment | undefined): boolean =>
       known !== undefined && !segments.some(({ key }) => key === known.key);
-    if (lacks(this.#last) || lacks(this.#lastListed)) {
-      if (lacks(this.#last)) [this.#last, this.#cursor] = [undefined, applied().index];
-      this.#lastListed = undefined;
+    if (lacks(this.#lastSegment) || lacks(this.#lastListedSegment)) {
+      if (lacks(this.#lastSegment)) [this.#lastSegment, this.#cursor] = [undefined, applied().index];
+      this.#lastListedSegment = undefined;
       onGap("The archive has lost its newest files. A new full copy will be taken.");
     }
     // Verify newly listed segments, except at startup, when maintenance verifies the newest segments anyway.
     if (!isStart)
-      await this.#checkUnread(
+      await this.#verifyUnreadSegments(
         segments.filter(({ key, last }) => last > this.#cursor && !readBack.includes(key)),
       );
-    await this.#advance(segments);
-    this.#lastListed = this.#last;
+    await this.#advanceCursor(segments);
+    this.#lastListedSegment = this.#lastSegment;
     return segments;
   }
 
@@ -299,11 +301,11 @@ export class Shipper {
    * Verifies segments that no replica is known to have read back. Their writer may have crashed before it could verify
    * them.
    */
-  async #checkUnread(segments: readonly Segment[]): Promise<void> {
+  async #verifyUnreadSegments(segments: readonly Segment[]): Promise<void> {
     const { objects, onGap } = this.#host;
-    for (const segment of segments.slice(-recentSegments)) {
+    for (const segment of segments.slice(-recentSegmentsMax)) {
       const bytes = await objects.get(segment.key).catch(() => undefined);
-      if (bytes === undefined || !(await isIntact(segment, bytes))) return onGap(undefined);
+      if (bytes === undefined || !(await isSegmentIntact(segment, bytes))) return onGap(undefined);
     }
   }
 
@@ -311,17 +313,17 @@ export class Shipper {
    * Moves the cursor past those segments that continue it without a gap. Then checks for a diverged history, by
    * comparing the archive's last entry with this replica's entry at that index, if it has one.
    */
-  async #advance(segments: readonly Segment[]): Promise<void> {
+  async #advanceCursor(segments: readonly Segment[]): Promise<void> {
     const reached = contiguousSegmentsAfter(segments, this.#cursor).at(-1);
     if (reached !== undefined) {
-      this.#last = reached;
+      this.#lastSegment = reached;
       this.#cursor = reached.last;
       this.#isVerified = false;
     }
-    this.#later = segments.filter(({ last }) => last > this.#cursor);
+    this.#segmentsAfterGap = segments.filter(({ last }) => last > this.#cursor);
     if (this.#isVerified || this.#cursor > this.#host.applied().index) return;
-    const [own] = (this.#last && (await this.#read(this.#cursor, 1))) ?? [];
-    this.#hasOtherHistory = own !== undefined && fingerprintOf(own) !== this.#last?.fingerprint;
+    const [own] = (this.#lastSegment && (await this.#readLog(this.#cursor, 1))) ?? [];
+    this.#hasDiverged = own !== undefined && entryFingerprint(own) !== this.#lastSegment?.fingerprint;
     this.#isVerified = true;
   }
 
@@ -329,28 +331,35 @@ export class Shipper {
    * Archives the entries after the cursor as one segment. If the log has already compacted them, skips them and reports
    * a gap.
    */
-  async #write(): Promise<void> {
+  async #writeNextSegment(): Promise<void> {
     const { objects, applied, onGap } = this.#host;
     const { index, stateHash } = applied();
-    const through = this.#later.reduce<number>((least, { first }) => Math.min(least, first - 1), index);
+    const through = this.#segmentsAfterGap.reduce<number>(
+      (least, { first }) => Math.min(least, first - 1),
+      index,
+    );
     const first = this.#cursor + 1;
-    const entries = await this.#collect(first, through);
+    const entries = await this.#readSegmentEntries(first, through);
     const last = entries.at(-1);
     if (last === undefined) {
-      const isNew = this.#last !== undefined && this.#later.length === 0;
+      const isNew = this.#lastSegment !== undefined && this.#segmentsAfterGap.length === 0;
       const warning = `The archive has a gap: the log no longer has the entries from ${first} on. A new full copy will be taken; moments between the gap and that copy cannot be restored.`;
-      this.#last = undefined;
+      this.#lastSegment = undefined;
       this.#cursor = through;
       onGap(isNew ? warning : undefined);
       return;
     }
     const timed = entries.findLast(({ payload }) => payload.length > 0);
-    const segment = segmentOf(first, last, timed ? batchTime(timed.payload) : (this.#last?.atMs ?? 0));
+    const segment = describeSegment(
+      first,
+      last,
+      timed ? batchTime(timed.payload) : (this.#lastSegment?.atMs ?? 0),
+    );
     const contents = { entries, stateHash: last.index === index ? stateHash : undefined };
     await putVerified(objects, segment.key, await encodeSegment(contents));
-    this.#written = [...this.#written, segment.key].slice(-recentSegments);
-    this.#last = segment;
-    this.#lastListed ??= segment;
+    this.#writtenKeys = [...this.#writtenKeys, segment.key].slice(-recentSegmentsMax);
+    this.#lastSegment = segment;
+    this.#lastListedSegment ??= segment;
     this.#cursor = segment.last;
   }
 
@@ -358,10 +367,10 @@ export class Shipper {
    * Reads the log entries from `first` to `through`, as many as fit into a segment. The result is empty if `first` was
    * compacted.
    */
-  async #collect(first: number, through: number): Promise<readonly LogEntry[]> {
+  async #readSegmentEntries(first: number, through: number): Promise<readonly LogEntry[]> {
     const entries: LogEntry[] = [];
-    for (let room = segmentBytes; room > 0 && first + entries.length <= through; ) {
-      const more = await this.#read(first + entries.length, room);
+    for (let room = targetSegmentBytes; room > 0 && first + entries.length <= through; ) {
+      const more = await this.#readLog(first + entries.length, room);
       if (more === undefined) break;
       for (const entry of more.filter(({ index }) => index <= through)) {
         entries.push(entry);
@@ -371,7 +380,7 @@ export class Shipper {
     return entries;
   }
 
-  async #read(from: number, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
+  async #readLog(from: number, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const entries = await this.#host.log.read(logIndex(from), maxBytes);
     if (entries?.length === 0) throw new OperatingFailure("unavailable", "the log cannot be read");
     return entries;

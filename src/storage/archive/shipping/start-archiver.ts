@@ -6,7 +6,7 @@ import type { ArchiveConfig } from "../../../protocol/archive.ts";
 import { isUrl, openArchive } from "../objects/location.ts";
 import { objectsInFolder } from "../objects/objects.ts";
 import { Archiver, type ArchiverHost } from "./archiver.ts";
-import { notesIn } from "./local-notes.ts";
+import { openArchiveNotes } from "./local-notes.ts";
 import { runMaintenanceProcess } from "./maintenance-process.ts";
 
 const pollMs = 200;
@@ -43,7 +43,7 @@ export function startArchiver(config: ArchiveConfig, cluster: string, host: Arch
   const stopped = new AbortController();
   const archiver = new Archiver(config, host, {
     objects: objectsInFolder(openArchive(config.location, process.env), `${cluster}/`),
-    notes: notesIn(config.data),
+    notes: openArchiveNotes(config.data),
     now: () => performance.now(),
     runMaintenance: (run) => runMaintenanceProcess(config, run, stopped.signal),
   });

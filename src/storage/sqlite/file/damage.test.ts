@@ -14,13 +14,18 @@ import Database from "better-sqlite3";
 import { orderNumber } from "../../../lib/units.ts";
 import { assertSameState } from "../../store/conformance.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
-import { appendRange, sampleRows } from "../../store/sample-entries.test-support.ts";
+import { appendEntryRange, sampleRows } from "../../store/sample-entries.test-support.ts";
 import { setStoreAside } from "../open-sqlite-store.ts";
 import { prepareQueries } from "../queries.ts";
-import { fill, identity, refused, Scratch } from "../scratch.test-support.ts";
+import {
+  createFilledDatabase,
+  failsWithWrongData,
+  Scratch,
+  sampleIdentity,
+} from "../scratch.test-support.ts";
 import { StoreDamage, storeFile } from "./damage.ts";
 import { openForReading, openForWriting } from "./database.ts";
-import { readFailure } from "./file-failure.ts";
+import { toReadFailure } from "./file-failure.ts";
 
 describe("a damaged SQLite store", () => {
   const scratch = new Scratch();
@@ -54,7 +59,7 @@ describe("a damaged SQLite store", () => {
 
   async function assertSetAside(reason: RegExp): Promise<void> {
     const bytes = readFileSync(scratch.file);
-    const { store, setAside } = await scratch.openAnyhow();
+    const { store, setAside } = await scratch.openWithDetails();
     assert.ok(setAside !== undefined, "it was set aside");
     assert.match(setAside.reason, reason);
     assert.equal(setAside.file, `${scratch.file}.set-aside-1`);
@@ -107,17 +112,17 @@ describe("a damaged SQLite store", () => {
   ];
   for (const [what, reason, damage] of cases) {
     it(`opening a database file throws StoreDamage if the file ${what}`, async () => {
-      await fill(scratch, 200);
+      await createFilledDatabase(scratch, 200);
       damage();
       const { file } = scratch;
       const open = (): void => {
         let reading: Database.Database | undefined;
         try {
-          openForWriting({ file, identity, create: false, checkpointPages: 100 }).close();
+          openForWriting({ file, identity: sampleIdentity, create: false, checkpointPages: 100 }).close();
           reading = openForReading(file);
           prepareQueries(reading).load();
         } catch (error) {
-          throw readFailure(file, error, true);
+          throw toReadFailure(file, error, true);
         } finally {
           reading?.close();
         }
@@ -127,13 +132,13 @@ describe("a damaged SQLite store", () => {
   }
 
   it("a damaged database is quarantined and replaced by an empty one if the writer thread finds the damage while opening it", async () => {
-    await fill(scratch, 200);
+    await createFilledDatabase(scratch, 200);
     alter("DROP TABLE answers");
     await assertSetAside(/a table or column is missing/);
   });
 
   it("a damaged database is quarantined and replaced by an empty one if a reader thread finds the damage while opening it", async () => {
-    await fill(scratch, 200);
+    await createFilledDatabase(scratch, 200);
     alter("DELETE FROM items WHERE id = 2");
     await assertSetAside(/its rows cannot be read/);
   });
@@ -141,7 +146,7 @@ describe("a damaged SQLite store", () => {
   it("each damaged database is quarantined under the next unused name, without overwriting an earlier one", async () => {
     for (const n of [1, 2]) {
       writeFileSync(scratch.file, "not a database");
-      const { store, setAside } = await scratch.openAnyhow();
+      const { store, setAside } = await scratch.openWithDetails();
       assert.equal(setAside?.file, `${scratch.file}.set-aside-${n}`);
       await store.close();
     }
@@ -150,26 +155,26 @@ describe("a damaged SQLite store", () => {
 
   it("while a cluster is being created, a damaged database file is an error, and is not quarantined", async () => {
     writeFileSync(scratch.file, "not a database");
-    await assert.rejects(scratch.open({ create: true }), refused(/not an SQLite database/));
+    await assert.rejects(scratch.open({ create: true }), failsWithWrongData(/not an SQLite database/));
     writeFileSync(mark(), "it was bad");
-    await assert.rejects(scratch.open({ create: true }), refused(/it was bad/));
+    await assert.rejects(scratch.open({ create: true }), failsWithWrongData(/it was bad/));
     assert.equal(readFileSync(scratch.file, "utf8"), "not a database");
   });
 
   it("if the database file is missing but its write-ahead log exists, that log is quarantined", async () => {
-    await fill(scratch, 5);
+    await createFilledDatabase(scratch, 5);
     rmSync(scratch.file);
     writeFileSync(`${scratch.file}-wal`, "frames");
-    const { setAside } = await scratch.openAnyhow();
+    const { setAside } = await scratch.openWithDetails();
     assert.match(setAside?.reason ?? "", /missing or empty/);
     assert.equal(readFileSync(`${scratch.file}.set-aside-1-wal`, "utf8"), "frames");
   });
 
   it("damage found by a read stops the replica, and the database is quarantined at the next start", async () => {
-    await fill(scratch, 400);
+    await createFilledDatabase(scratch, 400);
     overwrite("orders");
     const store = await scratch.open();
-    await assert.rejects(store.order(orderNumber(3)), refused(/is damaged/));
+    await assert.rejects(store.order(orderNumber(3)), failsWithWrongData(/is damaged/));
     assert.equal(scratch.failures.length, 1);
     assert.ok(existsSync(mark()));
     await store.close();
@@ -192,7 +197,7 @@ describe("a damaged SQLite store", () => {
         (store) => {
           const entries = sampleRows();
           for (let i = 0; i < 400; i++) entries.next();
-          appendRange(entries, 400, 500, [store]);
+          appendEntryRange(entries, 400, 500, [store]);
           return store.flush();
         },
       ],
@@ -201,10 +206,10 @@ describe("a damaged SQLite store", () => {
       (store: Awaited<ReturnType<Scratch["open"]>>) => Promise<unknown>,
     ][];
     for (const [table, meet] of meetings) {
-      await fill(scratch, 400);
+      await createFilledDatabase(scratch, 400);
       overwrite(table);
       const store = await scratch.open();
-      await assert.rejects(meet(store), refused(/is damaged/), table);
+      await assert.rejects(meet(store), failsWithWrongData(/is damaged/), table);
       assert.ok(existsSync(mark()), table);
       assert.equal(scratch.failures.length, 1);
       await store.close();
@@ -214,7 +219,7 @@ describe("a damaged SQLite store", () => {
   });
 
   it("listing the stored idempotency keys throws if one of them does not have 16 bytes", async () => {
-    await fill(scratch, 200);
+    await createFilledDatabase(scratch, 200);
     const database = openForReading(scratch.file);
     try {
       const { keysAfter } = prepareQueries(database);
@@ -230,54 +235,57 @@ describe("a damaged SQLite store", () => {
   });
 
   it("the store treats an order with unparsable lines as damage, and stops the replica", async () => {
-    await fill(scratch, 5);
+    await createFilledDatabase(scratch, 5);
     alter("UPDATE orders SET lines = '[{' WHERE number = 0");
     const store = await scratch.open();
-    await assert.rejects(store.order(orderNumber(0)), refused(/its rows cannot be read/));
+    await assert.rejects(store.order(orderNumber(0)), failsWithWrongData(/its rows cannot be read/));
     assert.ok(existsSync(mark()));
   });
 
   it("the store treats a missing order row as damage, and stops the replica", async () => {
-    await fill(scratch, 50);
+    await createFilledDatabase(scratch, 50);
     alter("DELETE FROM orders WHERE number = 3");
     const store = await scratch.open();
-    await assert.rejects(store.ordersNumbered([orderNumber(3)]), refused(/order 3 is missing/));
+    await assert.rejects(store.ordersNumbered([orderNumber(3)]), failsWithWrongData(/order 3 is missing/));
     assert.ok(existsSync(mark()));
   });
 
   it("the store treats an order that refers to a nonexistent item as damage, and stops the replica", async () => {
-    await fill(scratch, 50);
+    await createFilledDatabase(scratch, 50);
     alter(
       "UPDATE orders SET lines = json_set(lines, '$[0].id', (SELECT next_item FROM state)) WHERE number = 3",
     );
     const store = await scratch.open();
     await assert.rejects(
       store.ordersNumbered([orderNumber(3)]),
-      refused(/order 3 refers to item \d+, which/),
+      failsWithWrongData(/order 3 refers to item \d+, which/),
     );
     assert.ok(existsSync(mark()));
   });
 
   it("after a damaged database is quarantined, its empty replacement can be refilled like a new store", async () => {
-    await fill(scratch, 50);
+    await createFilledDatabase(scratch, 50);
     truncateSync(scratch.file, 9_000);
-    const { store } = await scratch.openAnyhow();
+    const { store } = await scratch.openWithDetails();
     const model = openMemoryStore();
-    appendRange(sampleRows(), 0, 60, [store, model]);
+    appendEntryRange(sampleRows(), 0, 60, [store, model]);
     await assertSameState(store, model);
     assert.deepEqual((await store.digest()).problems, []);
   });
 
   it("a database can be quarantined on request, but not while its store is open", async () => {
     assert.equal(setStoreAside(scratch.dir), undefined);
-    await fill(scratch, 5);
+    await createFilledDatabase(scratch, 5);
     const store = await scratch.open();
-    assert.throws(() => setStoreAside(scratch.dir), refused(/in use/));
+    assert.throws(() => setStoreAside(scratch.dir), failsWithWrongData(/in use/));
     await store.close();
     writeFileSync(mark(), "left");
     assert.equal(setStoreAside(scratch.dir)?.file, `${storeFile(scratch.dir)}.set-aside-1`);
     assert.ok(!existsSync(mark()));
-    const { store: anew, setAside } = await scratch.openAnyhow({ create: true, identity });
+    const { store: anew, setAside } = await scratch.openWithDetails({
+      create: true,
+      identity: sampleIdentity,
+    });
     assert.match(setAside?.reason ?? "", /by request/);
     assert.equal(anew.flushed, 0);
   });

@@ -35,40 +35,40 @@ export interface QuarantinedFile {
 export const storeFile = (dir: string): string => join(dir, "orders.sqlite");
 
 export const markFile = (dir: string): string => `${storeFile(dir)}.damaged`;
-const noteFile = (dir: string): string => `${storeFile(dir)}.refilling`;
+const refillNoteFile = (dir: string): string => `${storeFile(dir)}.refilling`;
 
 /** The file name suffixes of the database itself, of its write-ahead log, and of SQLite's index of that log. */
-const suffixes = ["", "-wal", "-shm"] as const;
+const databaseFileSuffixes = ["", "-wal", "-shm"] as const;
 
 /** Why the store must be quarantined before it is opened, if an earlier process found damage; `undefined` otherwise. */
 export function damageFoundEarlier(dir: string): string | undefined {
-  const marked = readMark(dir);
+  const marked = readDamageMark(dir);
   if (marked !== undefined) return marked || "an earlier process found the database damaged";
   const file = storeFile(dir);
-  if (sizeOf(file) === 0 && sizeOf(`${file}-wal`) > 0) {
+  if (fileSizeOrZero(file) === 0 && fileSizeOrZero(`${file}-wal`) > 0) {
     return `${file} is missing or empty, but its write-ahead log is there`;
   }
   return undefined;
 }
 
-function readMark(dir: string): string | undefined {
+function readDamageMark(dir: string): string | undefined {
   const mark = markFile(dir);
   return existsSync(mark) ? readFileSync(mark, "utf8") : undefined;
 }
 
-const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+const fileSizeOrZero = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
 /** Writes a durable damage mark beside the database, so that the next start quarantines the database. */
 export function markDamaged(dir: string, { message }: StoreDamage): void {
   // It is harmless if the mark cannot be written: the damage will be found again when the database is next read.
-  changeIfPossible(dir, () => writeFileSync(markFile(dir), message, { flush: true }));
+  tryDurableChange(dir, () => writeFileSync(markFile(dir), message, { flush: true }));
 }
 
 /**
  * Runs `change`, which writes or removes a mark or note in `dir`, and syncs the directory. Errors, such as a full disk,
  * are ignored, because only diagnostic information is lost.
  */
-function changeIfPossible(dir: string, change: () => void): void {
+function tryDurableChange(dir: string, change: () => void): void {
   try {
     change();
     syncDirectory(dir);
@@ -81,14 +81,14 @@ function changeIfPossible(dir: string, change: () => void): void {
  * Describes the database that this process or an earlier one quarantined, if its replacement is still being refilled.
  */
 export function readRefillNote(dir: string): QuarantinedFile | undefined {
-  const note = noteFile(dir);
+  const note = refillNoteFile(dir);
   if (!existsSync(note)) return undefined;
-  return parseNote(dir) ?? { reason: `${note} exists, but cannot be read`, file: undefined };
+  return parseRefillNote(dir) ?? { reason: `${note} exists, but cannot be read`, file: undefined };
 }
 
-function parseNote(dir: string): QuarantinedFile | undefined {
+function parseRefillNote(dir: string): QuarantinedFile | undefined {
   try {
-    const { reason, name } = JSON.parse(readFileSync(noteFile(dir), "utf8")) as Record<string, unknown>;
+    const { reason, name } = JSON.parse(readFileSync(refillNoteFile(dir), "utf8")) as Record<string, unknown>;
     const isValid = typeof reason === "string" && typeof name === "string";
     if (!isValid || !/^orders\.sqlite\.set-aside-[1-9]\d{0,8}$/.test(name)) return undefined;
     return { reason, file: join(dir, name) };
@@ -102,7 +102,7 @@ function parseNote(dir: string): QuarantinedFile | undefined {
  * start reports the refill once more.
  */
 export function endRefilling(dir: string): void {
-  changeIfPossible(dir, () => rmSync(noteFile(dir), { force: true }));
+  tryDurableChange(dir, () => rmSync(refillNoteFile(dir), { force: true }));
 }
 
 /**
@@ -128,15 +128,15 @@ export function setStoreAside(dir: string): QuarantinedFile | undefined {
  */
 export function quarantineFiles(dir: string, damage: StoreDamage): QuarantinedFile | undefined {
   const file = storeFile(dir);
-  const existing = suffixes.filter((suffix) => existsSync(file + suffix));
+  const existing = databaseFileSuffixes.filter((suffix) => existsSync(file + suffix));
   const begun = interruptedQuarantineName(dir, damage, existing);
-  const aside = begun ?? unusedName(file);
+  const aside = begun ?? unusedQuarantineName(file);
   const setAside = { reason: damage.message, file: aside };
   if (existing.length > 0) {
     // Do not rewrite a damage mark that already has this text: on a full disk, the rewrite would lose its content.
-    if (readMark(dir) !== damage.message) markDamaged(dir, damage);
+    if (readDamageMark(dir) !== damage.message) markDamaged(dir, damage);
     const note = JSON.stringify({ reason: damage.message, name: basename(aside) });
-    changeIfPossible(dir, () => writeFileSync(noteFile(dir), note, { flush: true }));
+    tryDurableChange(dir, () => writeFileSync(refillNoteFile(dir), note, { flush: true }));
     for (const suffix of existing) renameSync(file + suffix, aside + suffix);
     syncDirectory(dir);
   }
@@ -161,9 +161,9 @@ function interruptedQuarantineName(
   return remaining.some((suffix) => existsSync(aside + suffix)) ? undefined : aside;
 }
 
-function unusedName(file: string): string {
+function unusedQuarantineName(file: string): string {
   for (let n = 1; ; n++) {
     const name = `${file}.set-aside-${n}`;
-    if (suffixes.every((suffix) => !existsSync(name + suffix))) return name;
+    if (databaseFileSuffixes.every((suffix) => !existsSync(name + suffix))) return name;
   }
 }

@@ -9,23 +9,23 @@
 
 import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
 import Database from "better-sqlite3";
-import { knowsRules, latestRules } from "../../../app/schema.ts";
+import { latestRules, supportsRulesVersion } from "../../../app/schema.ts";
 import { OperatingFailure } from "../../../lib/failure.ts";
-import { indexEarlierSteps } from "../indexes/clock-steps.ts";
-import { indexEarlierSpellings } from "../indexes/customer-spellings.ts";
-import { allTables, applicationId, formats, laterTables } from "../tables/sql-schema.ts";
+import { backfillClockSteps } from "../indexes/clock-steps.ts";
+import { backfillCustomerSpellings } from "../indexes/customer-spellings.ts";
+import { allTablesSql, applicationId, fileFormats, laterTablesSql } from "../tables/sql-schema.ts";
 import { readState } from "../tables/tables.ts";
 import { StoreDamage } from "./damage.ts";
 
 /** The cluster and the replica that own the file. */
-export interface Identity {
+export interface ReplicaIdentity {
   readonly cluster: string;
   readonly replica: number;
 }
 
 export interface DatabaseOptions {
   readonly file: string;
-  readonly identity: Identity;
+  readonly identity: ReplicaIdentity;
   /** Whether the cluster is being created. If so, a file that already contains a market's state is refused. */
   readonly create: boolean;
   readonly checkpointPages: number;
@@ -67,12 +67,12 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
     if (empty) createTables(database, options.identity);
     else {
       checkIdentity(database, options);
-      database.exec(laterTables);
+      database.exec(laterTablesSql);
       // Rebuild the indexes of customer spellings and clock steps while the market has an old rules version. An older
       // program, which does not maintain them, may have written the file.
       if ((readState(database)?.rules?.version ?? 1) < minRulesForIndexes) {
-        indexEarlierSpellings(database);
-        indexEarlierSteps(database);
+        backfillCustomerSpellings(database);
+        backfillClockSteps(database);
       }
     }
     return database;
@@ -108,14 +108,14 @@ export function setUpOrClose<T>(database: Database.Database, use: (database: Dat
  * table that it lacks is created as an empty temporary table. If `identity` is given, the file's format and owner are
  * checked, with the same errors as in `openForWriting`.
  */
-export function openFromOtherProcess(file: string, identity?: Identity): Database.Database {
+export function openFromOtherProcess(file: string, identity?: ReplicaIdentity): Database.Database {
   return setUpOrClose(openForReading(file), (database) => {
     if (identity !== undefined) {
-      if (checkHeader(database, file)) throw wrongData(`${file} is empty.`);
+      if (checkHeader(database, file)) throw wrongDataFailure(`${file} is empty.`);
       checkIdentity(database, { file, identity, create: false });
     }
     const existing = new Set(database.prepare("SELECT name FROM sqlite_schema").pluck().all());
-    for (const [statement, name] of laterTables.matchAll(/(?:TABLE|VIEW) IF NOT EXISTS "?(\w+)[^;]*/g))
+    for (const [statement, name] of laterTablesSql.matchAll(/(?:TABLE|VIEW) IF NOT EXISTS "?(\w+)[^;]*/g))
       if (!existing.has(name)) database.exec(`CREATE TEMP ${statement}`);
     return database;
   });
@@ -127,7 +127,7 @@ function limitMemory(database: Database.Database, cache: number): void {
   database.pragma("temp_store = MEMORY");
 }
 
-const wrongData = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
+const wrongDataFailure = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
 
 /**
  * Throws `StoreDamage` unless the file is missing, empty, or looks like an SQLite database, which has at least 512
@@ -157,36 +157,36 @@ function checkHeader(database: Database.Database, file: string): boolean {
   const tables = Number(database.prepare("SELECT count(*) FROM sqlite_schema").pluck().get());
   if (tables === 0 && id === 0 && version === 0) return true;
   if (id !== applicationId) {
-    throw wrongData(
+    throw wrongDataFailure(
       `${file} is an SQLite database, but not a replica's database. Use another data directory.`,
     );
   }
-  const { firstRules, newest } = formats;
+  const { firstRules, newest } = fileFormats;
   if (version < firstRules || version > newest) {
-    throw wrongData(
+    throw wrongDataFailure(
       `${file} has format ${version}, but this program reads and writes formats ${firstRules} to ${newest}. ` +
         "Use the program that wrote it, or another data directory.",
     );
   }
-  if (version !== firstRules) checkRules(database, file);
+  if (version !== firstRules) checkRulesVersion(database, file);
   return false;
 }
 
 /** Throws if the market in this file uses a rules version that this program does not know. */
-function checkRules(database: Database.Database, file: string): void {
+function checkRulesVersion(database: Database.Database, file: string): void {
   const rules = database.prepare("SELECT version FROM rules").pluck().get();
-  if (rules === undefined || knowsRules(Number(rules))) return;
-  throw wrongData(
+  if (rules === undefined || supportsRulesVersion(Number(rules))) return;
+  throw wrongDataFailure(
     `${file} uses rules version ${String(rules)}, but this program knows only versions 1 to ${latestRules}. ` +
       "Use the program that wrote it, or a newer one.",
   );
 }
 
-function createTables(database: Database.Database, identity: Identity): void {
+function createTables(database: Database.Database, identity: ReplicaIdentity): void {
   database.transaction(() => {
-    database.exec(allTables);
+    database.exec(allTablesSql);
     database.pragma(`application_id = ${applicationId}`);
-    database.pragma(`user_version = ${formats.firstRules}`);
+    database.pragma(`user_version = ${fileFormats.firstRules}`);
     database
       .prepare("INSERT INTO market (one, cluster, replica) VALUES (1, ?, ?)")
       .run(identity.cluster, identity.replica);
@@ -197,18 +197,18 @@ function checkIdentity(
   database: Database.Database,
   { file, identity, create }: Omit<DatabaseOptions, "checkpointPages">,
 ): void {
-  const row = database.prepare("SELECT cluster, replica FROM market").get() as Identity | undefined;
+  const row = database.prepare("SELECT cluster, replica FROM market").get() as ReplicaIdentity | undefined;
   if (row === undefined)
     throw new StoreDamage(`${file} is damaged: it does not name its cluster and replica`);
   if (row.cluster !== identity.cluster || row.replica !== identity.replica) {
-    throw wrongData(
+    throw wrongDataFailure(
       `${file} belongs to replica ${row.replica} of cluster ${row.cluster}, not to replica ` +
         `${identity.replica} of cluster ${identity.cluster}. Use this replica's own data directory.`,
     );
   }
   const index = database.prepare("SELECT log_index FROM state").pluck().get();
   if (create && index !== undefined) {
-    throw wrongData(
+    throw wrongDataFailure(
       `${file} already contains a market (log index ${String(index)}), but the cluster is only now being created. ` +
         "Use an empty data directory.",
     );

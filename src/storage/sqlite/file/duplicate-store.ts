@@ -9,14 +9,14 @@ import { storeFile } from "./damage.ts";
  * The number of pages to copy per step of SQLite's online backup: all of them. SQLite would restart the backup if the
  * source were written between two steps.
  */
-const allPages = 2 ** 31 - 1;
+const pagesPerBackupStep = 2 ** 31 - 1;
 
 /** Copies a store that may be in use, or on a full disk, into the empty directory `to`. The copy is not durable. */
 export async function copyStore(from: string, to: string): Promise<void> {
   const [source, target] = [storeFile(from), storeFile(to)];
   try {
     const database = new Database(source, { readonly: true, fileMustExist: true });
-    await database.backup(target, { progress: () => allPages }).finally(() => database.close());
+    await database.backup(target, { progress: () => pagesPerBackupStep }).finally(() => database.close());
   } catch (error) {
     if (!(error instanceof Database.SqliteError)) throw error;
     // On a full disk SQLite may be unable to create its shared memory. Then no process has the database open, so its
@@ -30,7 +30,7 @@ export async function copyStore(from: string, to: string): Promise<void> {
  * Copies a closed store for another replica of the same cluster. `to` is created if missing, and must not contain a store.
  * Durable when the promise resolves.
  */
-export async function duplicateStore(from: string, to: string, replica: number): Promise<void> {
+export async function duplicateStoreForReplica(from: string, to: string, replica: number): Promise<void> {
   makeDirectory(to);
   const file = storeFile(to);
   await copyFile(storeFile(from), file, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);

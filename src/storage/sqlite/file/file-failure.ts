@@ -13,7 +13,7 @@ const freeBytesMin = 1024 * 1024;
  * Converts an SQLite error into a failure of the store. Other errors are returned unchanged. A missing table counts as
  * damage only while the file is being opened, because later the same error code has other causes.
  */
-export function fileFailure(file: string, error: unknown, opening: boolean): unknown {
+export function toStoreFailure(file: string, error: unknown, opening: boolean): unknown {
   if (!(error instanceof Database.SqliteError)) return error;
   if (error.code === "SQLITE_NOTADB" || error.code.startsWith("SQLITE_CORRUPT")) {
     return new StoreDamage(`${file} is damaged (${error.message})`, error);
@@ -28,8 +28,8 @@ export function fileFailure(file: string, error: unknown, opening: boolean): unk
  * Converts an error from a read-only connection into a failure of the store. Any error other than an SQLite error or an
  * `OperatingFailure` is taken to mean that a row is damaged.
  */
-export function readFailure(file: string, error: unknown, opening: boolean): OperatingFailure {
-  const failure = fileFailure(file, error, opening);
+export function toReadFailure(file: string, error: unknown, opening: boolean): OperatingFailure {
+  const failure = toStoreFailure(file, error, opening);
   if (failure instanceof OperatingFailure) return failure;
   return new StoreDamage(`${file} is damaged: its rows cannot be read (${String(failure)})`, failure);
 }
@@ -52,7 +52,7 @@ export function lacksSpace(directory: string): boolean {
 }
 
 /** Builds the message that a worker thread sends to the store as its last, after it has failed. */
-export function failedReport(failure: OperatingFailure): ThreadReport {
+export function threadFailureReport(failure: OperatingFailure): ThreadReport {
   const { code, message } = failure;
   return { kind: "failed", code, message, damage: failure instanceof StoreDamage };
 }

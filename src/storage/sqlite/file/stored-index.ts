@@ -3,13 +3,13 @@ import { statSync } from "node:fs";
 import { readCopyMark, readState } from "../tables/tables.ts";
 import { storeFile } from "./damage.ts";
 import { openFromOtherProcess } from "./database.ts";
-import { readFailure } from "./file-failure.ts";
+import { toReadFailure } from "./file-failure.ts";
 
 /**
  * Reads the index of the last log entry that the database includes. Returns 0 if the database is missing or empty, or a
  * state copy into it is unfinished. Throws `OperatingFailure` if it cannot be read.
  */
-export function storedIndex(dir: string): number {
+export function readStoredIndex(dir: string): number {
   const file = storeFile(dir);
   if (!statSync(file, { throwIfNoEntry: false })?.size) return 0;
   try {
@@ -22,6 +22,6 @@ export function storedIndex(dir: string): number {
   } catch (error) {
     // A missing table does not count as damage here, because a newer version of Bazaar may have written the file with
     // other tables.
-    throw readFailure(file, error, false);
+    throw toReadFailure(file, error, false);
   }
 }

@@ -10,7 +10,7 @@ export interface StateSize {
   readonly otherRows: number;
 }
 
-export interface Call {
+export interface ThreadCall {
   readonly id: number;
   readonly name: string;
   readonly args: readonly unknown[];

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, test } from "node:test";
 import Database from "better-sqlite3";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { logIndex, term } from "../../../lib/units.ts";
-import { findOrders } from "../../store/all-pages.test-support.ts";
+import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import type { Store } from "../../store/port.ts";
 import { sampleRows } from "../../store/sample-entries.test-support.ts";
 import { Scratch } from "../scratch.test-support.ts";
@@ -13,7 +13,8 @@ beforeEach(() => scratch.begin());
 afterEach(() => scratch.end());
 
 const [start, hour, year] = [1_700_000_000_000, 3_600_000, 365 * 86_400_000];
-const errorAt = (entry: number): number => [0, 0, year, 0, -year, 0, -hour, 0][Math.floor(entry / 25)] ?? 0;
+const clockErrorAtEntry = (entry: number): number =>
+  [0, 0, year, 0, -year, 0, -hour, 0][Math.floor(entry / 25)] ?? 0;
 
 test("a search by time finds all orders after the clock was set back, even in a file without the clock_steps table", async () => {
   const store = await scratch.open();
@@ -21,7 +22,7 @@ test("a search by time finds all orders after the clock was set back, even in a 
   const times: number[] = [];
   for (let i = 0; i < 200; i++) {
     const rows = entries.next().value;
-    const orders = rows.orders.map((order) => ({ ...order, at: start + i * 60_000 + errorAt(i) }));
+    const orders = rows.orders.map((order) => ({ ...order, at: start + i * 60_000 + clockErrorAtEntry(i) }));
     times.push(...orders.map(({ at }) => at));
     store.append(logIndex(i + 1), term(1), { ...rows, orders, counters: { ...rows.counters, rules: 4 } });
     if (i % 50 === 49) await store.flush();
@@ -30,7 +31,7 @@ test("a search by time finds all orders after the clock was set back, even in a 
     const bounds = [0, start - hour, start + hour / 2, start + 2 * hour, start + year / 2, start + 2 * year];
     for (const since of bounds)
       for (const until of byDepth([start + 2 * hour], bounds)) {
-        const found = await findOrders(from, { since, until, limit: 100_000 });
+        const found = await findAllOrders(from, { since, until, limit: 100_000 });
         const expected = times.flatMap((at, i) => (at >= since && at < until ? [i] : [])).reverse();
         assert.deepEqual(
           found.map(({ order }) => order.number),

@@ -12,9 +12,9 @@ import type { OrderFilter } from "../../store/port.ts";
 import type { RowWriter } from "../tables/bulk-insert.ts";
 
 /** A backward step of the clock is recorded only if it is at least this large. */
-const stepMsMin = 10_000;
+const backwardStepMsMin = 10_000;
 /** A search looks this far beyond the ends of a period, to allow for several unrecorded small steps of the clock. */
-const marginMs = 120_000;
+const searchMarginMs = 120_000;
 
 /** Records backward steps of the clock as orders are written. Call `end` at the end of each transaction. */
 export function clockStepWriter(database: Database.Database): RowWriter<OrderRow> {
@@ -26,7 +26,7 @@ export function clockStepWriter(database: Database.Database): RowWriter<OrderRow
   return {
     add({ number, at }) {
       before ??= (timeBefore.get(number) as number | undefined) ?? 0;
-      if (before - at >= stepMsMin) insert.run(number);
+      if (before - at >= backwardStepMsMin) insert.run(number);
       before = at;
     },
     end() {
@@ -39,10 +39,10 @@ export function clockStepWriter(database: Database.Database): RowWriter<OrderRow
  * Fills `clock_steps` for orders that were written by an older program, which did not maintain that table. This scans
  * all orders.
  */
-export function indexEarlierSteps(database: Database.Database): void {
+export function backfillClockSteps(database: Database.Database): void {
   database.exec(
     `INSERT OR IGNORE INTO clock_steps SELECT later.number FROM orders
-     JOIN orders AS later ON later.number = orders.number + 1 WHERE orders.at - later.at >= ${stepMsMin}`,
+     JOIN orders AS later ON later.number = orders.number + 1 WHERE orders.at - later.at >= ${backwardStepMsMin}`,
   );
 }
 
@@ -56,7 +56,9 @@ interface NumberRange {
  * Returns a function that yields ranges of order numbers, newest first, which together contain all orders of a filter's
  * period. There is one range for each run of orders between two backward steps of the clock.
  */
-export function periodRanges(database: Database.Database): (filter: OrderFilter) => Iterable<NumberRange> {
+export function periodRangeFinder(
+  database: Database.Database,
+): (filter: OrderFilter) => Iterable<NumberRange> {
   // For an order number that a restore skipped, use the time of the preceding order. The following order may come after
   // a backward step of the clock.
   const timeOf = database
@@ -74,8 +76,11 @@ export function periodRanges(database: Database.Database): (filter: OrderFilter)
     if (since === undefined && until === undefined) return yield { after, before };
     for (let to = Math.min(before, (count.get() as number | null) ?? 0); to > after + 1; ) {
       const from = Math.max(after + 1, (stepBelow.get(to) as number | null) ?? 0);
-      const first = since === undefined ? from : firstAt(since - marginMs, from, to);
-      yield { after: first - 1, before: until === undefined ? to : firstAt(until + marginMs, first, to) };
+      const first = since === undefined ? from : firstAt(since - searchMarginMs, from, to);
+      yield {
+        after: first - 1,
+        before: until === undefined ? to : firstAt(until + searchMarginMs, first, to),
+      };
       to = from;
     }
   };

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
 import Database from "better-sqlite3";
-import { goods, named, order, Shop, underKey } from "../../../app/fixture.test-support.ts";
+import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { logIndex, term } from "../../../lib/units.ts";
-import { findOrders } from "../../store/all-pages.test-support.ts";
+import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import type { Store } from "../../store/port.ts";
 import { Scratch } from "../scratch.test-support.ts";
 
@@ -12,7 +12,7 @@ const scratch = new Scratch();
 beforeEach(() => scratch.begin());
 afterEach(() => scratch.end());
 
-const customers = [
+const customerSpellings = [
   "A@example.org",
   "a@example.org",
   "b@example.org",
@@ -21,9 +21,9 @@ const customers = [
   "Ann",
 ];
 
-async function assertFound(store: Store): Promise<void> {
+async function assertFoundInAnySpelling(store: Store): Promise<void> {
   const numbersOf = async (customer: string) =>
-    (await findOrders(store, { customer, limit: 99 })).map(({ order }) => order.number);
+    (await findAllOrders(store, { customer, limit: 99 })).map(({ order }) => order.number);
   for (const spelling of ["a@example.org", "A@EXAMPLE.org "])
     assert.deepEqual(await numbersOf(spelling), [4, 3, 1, 0]);
   assert.deepEqual([await numbersOf("Ann"), await numbersOf("ann")], [[5], []]);
@@ -32,17 +32,17 @@ async function assertFound(store: Store): Promise<void> {
 for (const rules of byDepth([4], [1, 4])) {
   test(`a customer's orders are found under any spelling of their email address, even in an older file (rules version ${rules})`, async () => {
     const store = await scratch.open();
-    const orders = customers.map((customer, i) => ({
-      ...order(underKey(i), "buy", named("Rope", 1)),
+    const orders = customerSpellings.map((customer, i) => ({
+      ...order(idempotencyKeyId(i), "buy", named("Rope", 1)),
       customer,
     }));
     const { rows } = new Shop().run([{ kind: "found", rules, definition: goods }, ...orders]);
     store.append(logIndex(1), term(1), rows);
-    await assertFound(store);
+    await assertFoundInAnySpelling(store);
     await store.flush();
-    await assertFound(store);
+    await assertFoundInAnySpelling(store);
     await store.close();
     new Database(scratch.file).exec("DROP TABLE customer_spellings").close();
-    await assertFound(await scratch.open());
+    await assertFoundInAnySpelling(await scratch.open());
   });
 }

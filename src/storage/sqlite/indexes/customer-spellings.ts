@@ -33,7 +33,7 @@ export function spellingRemover(database: Database.Database): (customer: string,
  * Fills `customer_spellings` for orders that were written by an older program, which did not maintain that table. This
  * scans all orders.
  */
-export function indexEarlierSpellings(database: Database.Database): void {
+export function backfillCustomerSpellings(database: Database.Database): void {
   database.function("hash_if_misspelled", (customer) => keyHashIfVariant(String(customer)));
   // `INSERT OR IGNORE` also skips the orders whose hash is NULL, because their customer is already in normalised form.
   database.exec(

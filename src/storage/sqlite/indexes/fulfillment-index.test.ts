@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
 import Database from "better-sqlite3";
-import { at, goods, named, order, Shop, underKey } from "../../../app/fixture.test-support.ts";
+import { at, goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import type { Command } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { logIndex, orderNumber, position, term } from "../../../lib/units.ts";
 import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
 import { integritySince } from "../../../market/versions.ts";
-import { findOrders } from "../../store/all-pages.test-support.ts";
-import { copyAll, copyRange } from "../../store/copying.test-support.ts";
+import { findAllOrders } from "../../store/all-pages.test-support.ts";
+import { copyNextRange, copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
-import { orderQueries } from "../order-queries.ts";
+import { prepareOrderQueries } from "../order-queries.ts";
 import { Scratch } from "../scratch.test-support.ts";
-import { allTables } from "../tables/sql-schema.ts";
+import { allTablesSql } from "../tables/sql-schema.ts";
 
 const scratch = new Scratch();
 beforeEach(() => scratch.begin());
@@ -24,7 +24,7 @@ const shop = new Shop();
 const random = seededRandom(1);
 
 function randomCommand(key: number): Command {
-  const id = underKey(key);
+  const id = idempotencyKeyId(key);
   const target = { id, order: orderNumber(integerBetween(random, 0, shop.market.nextOrder)) };
   const lines = [{ line: 0, quantity: 1 }];
   const commands: readonly Command[] = [
@@ -46,21 +46,21 @@ const entries = [
   ...Array.from({ length: 599 }, (_, i) => shop.run([randomCommand(i + 1)]).rows),
 ];
 
-function append(store: Store, from: number, to: number): Store {
+function appendEntries(store: Store, from: number, to: number): Store {
   for (const [i, rows] of entries.slice(from, to).entries())
     store.append(logIndex(from + i + 1), term(1), rows);
   return store;
 }
 
 /** Compares the store's results with those of the memory store, which examines every order. */
-async function assertLikeModel(store: Store, entryCount: number): Promise<void> {
-  const model = append(openMemoryStore(), 0, entryCount);
+async function assertMatchesMemoryStore(store: Store, entryCount: number): Promise<void> {
+  const model = appendEntries(openMemoryStore(), 0, entryCount);
   for (const fulfillment of [["unfulfilled"], ["fulfilled"], ["unfulfilled", "partial"]] as const) {
     for (const more of [{}, { asOf: position(200) }, { item: 1, after: orderNumber(9) }]) {
       const filter = { fulfillment, limit: 1_000, ...more };
-      const expected = await findOrders(model, filter);
+      const expected = await findAllOrders(model, filter);
       assert.notEqual(expected.length, 0);
-      assert.deepEqual(await findOrders(store, filter), expected);
+      assert.deepEqual(await findAllOrders(store, filter), expected);
     }
   }
   const bounds = [0, Math.ceil(at / quarterMs) + 1];
@@ -69,27 +69,27 @@ async function assertLikeModel(store: Store, entryCount: number): Promise<void> 
 
 test("order lists filtered by fulfilment state, and revenue reports, include changes that are not yet written to SQLite", async () => {
   const store = await scratch.open();
-  await assertLikeModel(append(store, 0, 300), 300);
-  await assertLikeModel(append(store, 300, 600), 600);
+  await assertMatchesMemoryStore(appendEntries(store, 0, 300), 300);
+  await assertMatchesMemoryStore(appendEntries(store, 300, 600), 600);
 });
 
 test("order lists by fulfilment state, and revenue reports, are correct after a state copy switches to an older snapshot midway", async () => {
   const store = await scratch.open();
-  const snapshotAt = (count: number) => append(openMemoryStore(), 0, count).openSnapshot();
+  const snapshotAt = (count: number) => appendEntries(openMemoryStore(), 0, count).openSnapshot();
   const [newer, copy] = [await snapshotAt(600), await store.beginCopy()];
-  while (await copyRange(newer, copy));
-  await copyAll(await snapshotAt(300), copy);
-  await assertLikeModel(store, 300);
-  await assertLikeModel(append(store, 300, 600), 600);
+  while (await copyNextRange(newer, copy));
+  await copyWholeSnapshot(await snapshotAt(300), copy);
+  await assertMatchesMemoryStore(store, 300);
+  await assertMatchesMemoryStore(appendEntries(store, 300, 600), 600);
 });
 
 test("listing orders by fulfilment state uses covering indexes, and does not scan the orders table", (t) => {
   const statements: string[] = [];
   const database = new Database(":memory:", { verbose: (sql) => statements.push(String(sql)) }).exec(
-    allTables,
+    allTablesSql,
   );
   t.after(() => database.close());
-  const { byFilter } = orderQueries(database);
+  const { byFilter } = prepareOrderQueries(database);
   statements.length = 0;
   byFilter({ fulfillment: ["partial"], asOf: position(5), limit: 50 });
   const plans = statements
@@ -113,7 +113,7 @@ test("listing orders by fulfilment state uses covering indexes, and does not sca
 
 test("the SQLite store finds an order by the reference of its hold", async () => {
   const first = entries.findIndex(({ orders }) => orders.length > 0);
-  const store = append(await scratch.open(), 0, first);
+  const store = appendEntries(await scratch.open(), 0, first);
   const rows = present(entries[first], "an entry");
   const orders = rows.orders.map((row) => ({ ...row, details: { holdReference: "cart-7" } }));
   store.append(logIndex(first + 1), term(1), { ...rows, orders });

@@ -5,12 +5,12 @@
  */
 import type Database from "better-sqlite3";
 import type { OrderNumber } from "../../../lib/units.ts";
-import { type FulfillmentState, fulfillmentOf } from "../../../market/changes/order-units.ts";
+import { type FulfillmentState, fulfillmentStateOf } from "../../../market/changes/order-units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
-import { joinDetails, type OrderStateColumns, stateFromColumns } from "../tables/columns.ts";
-import { changesFinder, type StateBounds } from "../tables/tables.ts";
-import type { NumbersBelow } from "./intersect-descending.ts";
-import { inChunks, mergeDescending, numbersPerChunk } from "./order-finder.ts";
+import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
+import { orderChangesLoader, type StateBounds } from "../tables/tables.ts";
+import type { DescendingList } from "./intersect-descending.ts";
+import { iterateInChunks, mergeDescending, numbersPerChunk } from "./order-finder.ts";
 
 export interface FulfillmentWriter {
   add(order: OrderRow): void;
@@ -23,20 +23,20 @@ export interface FulfillmentWriter {
 export function fulfillmentWriter(database: Database.Database): FulfillmentWriter {
   const put = database.prepare("REPLACE INTO order_fulfillment VALUES (?, ?, ?)");
   const select = database.prepare(
-    `SELECT * FROM order_fulfillment CROSS JOIN order_states USING (number) ${joinDetails} WHERE number = +?`,
+    `SELECT * FROM order_fulfillment CROSS JOIN order_states USING (number) ${joinOrderDetailsSql} WHERE number = +?`,
   );
   const hasChanges = database.prepare(
     ["cancellations", "returns", "order_events"]
       .map((table) => `SELECT 1 FROM ${table} WHERE number = +$number`)
       .join(" UNION ALL "),
   );
-  const withChanges = changesFinder(database);
+  const withChanges = orderChangesLoader(database);
   const touched = new Set<number>();
 
   function update(number: number): void {
     const row = select.get(number) as OrderStateColumns | undefined;
     if (row === undefined) return;
-    const state = withChanges(stateFromColumns(row));
+    const state = withChanges(orderStateFromColumns(row));
     const steps = [...(state.returns ?? []), ...(state.events ?? [])];
     // Skip an order whose return or event names a line that it does not have. That can only come from a damaged state
     // copy, which the hash check rejects later.
@@ -45,7 +45,7 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
     )
       return;
     const changed = Math.max(state.cancellation?.position ?? 0, ...steps.map(({ position }) => position));
-    put.run(number, fulfillmentOf(state) ?? null, changed);
+    put.run(number, fulfillmentStateOf(state) ?? null, changed);
   }
 
   return {
@@ -65,13 +65,13 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
   };
 }
 
-const changedAfter = "SELECT number FROM order_fulfillment WHERE changed > +?";
+const changedAfterSql = "SELECT number FROM order_fulfillment WHERE changed > +?";
 
 /** Brings the fulfilment index up to date after the orders and changes beyond these bounds were deleted. */
 export function trimFulfillments(database: Database.Database, { nextOrder, position }: StateBounds): void {
   database.prepare("DELETE FROM order_fulfillment WHERE number >= +?").run(nextOrder);
   const writer = fulfillmentWriter(database);
-  for (const number of database.prepare(changedAfter).pluck().iterate(position))
+  for (const number of database.prepare(changedAfterSql).pluck().iterate(position))
     writer.touch(number as number);
   writer.end();
 }
@@ -82,20 +82,20 @@ export function trimFulfillments(database: Database.Database, { nextOrder, posit
  */
 export function fulfillmentFinder(
   database: Database.Database,
-): (states: readonly FulfillmentState[], after: number, asOf?: number) => NumbersBelow {
+): (states: readonly FulfillmentState[], after: number, asOf?: number) => DescendingList {
   const select = database
     .prepare(
       `SELECT number FROM order_fulfillment WHERE state = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
     )
     .pluck();
-  const inState = inChunks<FulfillmentState>((...values) => select.all(...values) as OrderNumber[]);
+  const inState = iterateInChunks<FulfillmentState>((...values) => select.all(...values) as OrderNumber[]);
   // Writing `+number` stops SQLite from using the primary key here, with which it would scan all orders.
   const changed = database
     .prepare(
-      `${changedAfter} AND +number > +? AND +number < +? ORDER BY +number DESC LIMIT ${numbersPerChunk}`,
+      `${changedAfterSql} AND +number > +? AND +number < +? ORDER BY +number DESC LIMIT ${numbersPerChunk}`,
     )
     .pluck();
-  const changedSince = inChunks<number>((...values) => changed.all(...values) as OrderNumber[]);
+  const changedSince = iterateInChunks<number>((...values) => changed.all(...values) as OrderNumber[]);
   return (states, after, asOf = Number.MAX_SAFE_INTEGER) =>
     (before) =>
       states

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { intersectDescending, type NumbersBelow } from "./intersect-descending.ts";
+import { type DescendingList, intersectDescending } from "./intersect-descending.ts";
 
 /**
  * Makes a descending list from `numbers`, for `intersectDescending`. Each number that is read from it increments
  * `looked.count`.
  */
-function listOf(numbers: readonly number[], looked = { count: 0 }): NumbersBelow {
+function descendingList(numbers: readonly number[], looked = { count: 0 }): DescendingList {
   const sorted = [...new Set(numbers)].sort((a, b) => b - a);
   return function* (before): Generator<number, void> {
     // Seek to the start without counting reads, as an index would.
@@ -27,7 +27,7 @@ test("intersectDescending yields exactly the numbers common to all lists, in des
       fc.nat(320),
       fc.nat(50),
       (all, before, stop) => {
-        const lists = all.map((each) => listOf(each));
+        const lists = all.map((each) => descendingList(each));
         const expected = [...new Set(all[0])]
           .filter((number) => number < before && all.every((each) => each.includes(number)))
           .sort((a, b) => b - a);
@@ -53,11 +53,11 @@ test("intersectDescending yields exactly the numbers common to all lists, in des
 
 test("intersectDescending skips most of a long list when it is intersected with a short one", () => {
   const looked = { count: 0 };
-  const long = listOf(
+  const long = descendingList(
     Array.from({ length: 100_000 }, (_, n) => n),
     looked,
   );
-  const short = listOf([99_000, 50_000, 10]);
+  const short = descendingList([99_000, 50_000, 10]);
   const found = [...intersectDescending([long, short], 100_000)].filter(({ common }) => common);
   assert.deepEqual(
     found.map(({ number }) => number),

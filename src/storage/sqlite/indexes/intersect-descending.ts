@@ -7,7 +7,7 @@
  * A descending list of numbers: a function that iterates over those below `before`. Starting a new iteration costs as
  * much as reading some dozens of numbers.
  */
-export type NumbersBelow = (before: number) => Iterable<number>;
+export type DescendingList = (before: number) => Iterable<number>;
 
 /**
  * How many numbers a cursor skips one by one. After that, it restarts its list directly at the number that it is
@@ -16,12 +16,12 @@ export type NumbersBelow = (before: number) => Iterable<number>;
 const skippedMax = 50;
 
 class ListCursor {
-  readonly #below: NumbersBelow;
+  readonly #list: DescendingList;
   #numbers: Iterator<number>;
-  #at = Number.POSITIVE_INFINITY;
+  #current = Number.POSITIVE_INFINITY;
 
-  constructor(below: NumbersBelow, before: number) {
-    this.#below = below;
+  constructor(below: DescendingList, before: number) {
+    this.#list = below;
     this.#numbers = below(before)[Symbol.iterator]();
   }
 
@@ -29,19 +29,19 @@ class ListCursor {
    * Advances to the first number in the list that is at most `most`, and returns it. Returns `undefined` if there is
    * none.
    */
-  downTo(most: number): number | undefined {
-    for (let passed = 0; this.#at > most; passed++) {
-      if (passed === skippedMax) this.#numbers = this.#below(most + 1)[Symbol.iterator]();
+  advanceTo(most: number): number | undefined {
+    for (let passed = 0; this.#current > most; passed++) {
+      if (passed === skippedMax) this.#numbers = this.#list(most + 1)[Symbol.iterator]();
       const { done, value } = this.#numbers.next();
       if (done === true) return undefined;
-      this.#at = value;
+      this.#current = value;
     }
-    return this.#at;
+    return this.#current;
   }
 }
 
 /** One step of an intersection. All numbers above `number` have been examined. */
-export interface Step {
+export interface IntersectionStep {
   readonly number: number;
   /** Whether all lists contain the number. */
   readonly common: boolean;
@@ -52,14 +52,14 @@ export interface Step {
  * resume by passing the last number that it received as `before`.
  */
 export function* intersectDescending(
-  lists: readonly NumbersBelow[],
+  lists: readonly DescendingList[],
   before: number,
-): Generator<Step, void, undefined> {
+): Generator<IntersectionStep, void, undefined> {
   const cursors = lists.map((below) => new ListCursor(below, before));
   let candidate = before - 1;
   for (;;) {
     for (let agreeing = 0, next = 0; agreeing < cursors.length; next = (next + 1) % cursors.length) {
-      const number = cursors[next]?.downTo(candidate);
+      const number = cursors[next]?.advanceTo(candidate);
       if (number === undefined) return;
       if (number === candidate) {
         agreeing++;

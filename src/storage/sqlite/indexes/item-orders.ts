@@ -13,7 +13,7 @@ import type { RowWriter } from "../tables/bulk-insert.ts";
  * The most order numbers in one row of `item_orders`. At this size, a row takes about one SQLite page, and one to three
  * rows fill a page of API results.
  */
-const runLength = 400;
+const ordersPerRowMax = 400;
 
 /** Writes rows of `item_orders`. Orders must be added in ascending order of their numbers. */
 export function itemOrdersWriter(database: Database.Database): RowWriter<OrderRow> {
@@ -27,7 +27,7 @@ export function itemOrdersWriter(database: Database.Database): RowWriter<OrderRo
       for (const { id } of lines) {
         const run = runs.get(id) ?? [];
         if (run.at(-1) === number) continue;
-        if (run.length === runLength) write(id, run.splice(0));
+        if (run.length === ordersPerRowMax) write(id, run.splice(0));
         run.push(number);
         runs.set(id, run);
       }

@@ -19,16 +19,16 @@ const filterSizesInWords = { first: 2 ** 18, most: 2 ** 24 } as const;
  * Derives a mask with up to three bits set from the lowest 15 bits of a hash word. No masking is needed, because a
  * shift uses only the lowest five bits of its count.
  */
-const bitsOf = (word: number): number => (1 << word) | (1 << (word >>> 5)) | (1 << (word >>> 10));
+const bloomMask = (word: number): number => (1 << word) | (1 << (word >>> 5)) | (1 << (word >>> 10));
 
-export class KeyFilter {
+export class KeyBloomFilter {
   readonly #filters: Int32Array[] = [];
   /** How many more keys fit into the newest Bloom filter. */
-  #room = 0;
+  #remainingCapacity = 0;
 
   /** False only if the key was never added. */
   mayHave(key: Hash128): boolean {
-    const [low, high] = [bitsOf(key[1]), bitsOf(key[2])];
+    const [low, high] = [bloomMask(key[1]), bloomMask(key[2])];
     for (const filter of this.#filters) {
       const at = key[0] & (filter.length - 2);
       if (((filter[at] as number) & low) === low && ((filter[at + 1] as number) & high) === high) return true;
@@ -39,14 +39,14 @@ export class KeyFilter {
   add(key: Hash128): void {
     if (this.mayHave(key)) return;
     let filter = this.#filters.at(-1);
-    if (filter === undefined || (this.#room === 0 && filter.length < filterSizesInWords.most)) {
+    if (filter === undefined || (this.#remainingCapacity === 0 && filter.length < filterSizesInWords.most)) {
       filter = new Int32Array(filter === undefined ? filterSizesInWords.first : 4 * filter.length);
       this.#filters.push(filter);
-      this.#room = filter.length;
+      this.#remainingCapacity = filter.length;
     }
-    this.#room--;
+    this.#remainingCapacity--;
     const at = key[0] & (filter.length - 2);
-    filter[at] = (filter[at] as number) | bitsOf(key[1]);
-    filter[at + 1] = (filter[at + 1] as number) | bitsOf(key[2]);
+    filter[at] = (filter[at] as number) | bloomMask(key[1]);
+    filter[at + 1] = (filter[at + 1] as number) | bloomMask(key[2]);
   }
 }

@@ -4,20 +4,20 @@ import { setImmediate } from "node:timers/promises";
 import { OperatingFailure } from "../../../lib/failure.ts";
 import { hash128 } from "../../../lib/hash128.ts";
 import { hashToBlob } from "../tables/columns.ts";
-import { KeyFilter } from "./key-filter.ts";
-import { KnownKeys } from "./known-keys.ts";
+import { KeyBloomFilter } from "./key-filter.ts";
+import { KnownIdempotencyKeys } from "./known-keys.ts";
 
-const bytes = Uint8Array.from({ length: 16 }, (_, i) => i);
-const key = (n: number) => hash128(bytes, n);
+const sampleBytes = Uint8Array.from({ length: 16 }, (_, i) => i);
+const nthKey = (n: number) => hash128(sampleBytes, n);
 
 test("a Bloom filter that has grown has no false negatives and few false positives", () => {
-  const filter = new KeyFilter();
+  const filter = new KeyBloomFilter();
   const count = 300_000;
-  for (let n = 0; n < count; n++) filter.add(key(n));
+  for (let n = 0; n < count; n++) filter.add(nthKey(n));
   let [known, mistaken] = [0, 0];
   for (let n = 0; n < count; n++) {
-    known += Number(filter.mayHave(key(n)));
-    mistaken += Number(filter.mayHave(key(count + n)));
+    known += Number(filter.mayHave(nthKey(n)));
+    mistaken += Number(filter.mayHave(nthKey(count + n)));
   }
   assert.equal(known, count);
   assert.ok(mistaken < count / 500, `${mistaken}`);
@@ -25,18 +25,18 @@ test("a Bloom filter that has grown has no false negatives and few false positiv
 
 test("KnownKeys treats every idempotency key as possibly stored until all keys are loaded, and resumes loading after a failed read", async () => {
   const asked: number[] = [];
-  const keys = new KnownKeys(async (after) => {
+  const keys = new KnownIdempotencyKeys(async (after) => {
     if (asked.push(after) === 2) throw new OperatingFailure("unavailable", "overloaded");
-    return after < 2 ? { keys: hashToBlob(key(after + 1)), last: after + 1 } : undefined;
+    return after < 2 ? { keys: hashToBlob(nthKey(after + 1)), last: after + 1 } : undefined;
   });
-  keys.add(key(3));
+  keys.add(nthKey(3));
   for (let round = 0; round < 2; round++) {
-    assert.equal(keys.mayHave(key(4)), true);
+    assert.equal(keys.mayHave(nthKey(4)), true);
     await setImmediate();
   }
   assert.deepEqual(asked, [0, 1, 1, 2]);
   assert.deepEqual(
-    [1, 2, 3, 4].map((n) => keys.mayHave(key(n))),
+    [1, 2, 3, 4].map((n) => keys.mayHave(nthKey(n))),
     [true, true, true, false],
   );
 });

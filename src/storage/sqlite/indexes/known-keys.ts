@@ -6,7 +6,7 @@
 import { OperatingFailure } from "../../../lib/failure.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { hashFromBlob } from "../tables/columns.ts";
-import { KeyFilter } from "./key-filter.ts";
+import { KeyBloomFilter } from "./key-filter.ts";
 
 /**
  * A batch of idempotency keys from the database, concatenated at 16 bytes each, and the position at which the last one
@@ -23,14 +23,14 @@ export interface StoredKeys {
  */
 type ReadKeys = (after: number) => Promise<StoredKeys | undefined>;
 
-export class KnownKeys {
-  readonly #filter = new KeyFilter();
-  readonly #read: ReadKeys;
-  #file: "unread" | "reading" | "read" = "unread";
-  #readThrough = 0;
+export class KnownIdempotencyKeys {
+  readonly #filter = new KeyBloomFilter();
+  readonly #readKeys: ReadKeys;
+  #loadState: "unread" | "reading" | "read" = "unread";
+  #loadedThrough = 0;
 
   constructor(read: ReadKeys) {
-    this.#read = read;
+    this.#readKeys = read;
   }
 
   add(key: Hash128): void {
@@ -38,28 +38,32 @@ export class KnownKeys {
   }
 
   mayHave(key: Hash128): boolean {
-    if (this.#file === "read") return this.#filter.mayHave(key);
+    if (this.#loadState === "read") return this.#filter.mayHave(key);
     this.load();
     return true;
   }
 
   load(): void {
-    if (this.#file === "unread") void this.#readFile();
+    if (this.#loadState === "unread") void this.#loadStoredKeys();
   }
 
-  async #readFile(): Promise<void> {
-    this.#file = "reading";
+  async #loadStoredKeys(): Promise<void> {
+    this.#loadState = "reading";
     try {
-      for (let part = await this.#read(this.#readThrough); part; part = await this.#read(part.last)) {
+      for (
+        let part = await this.#readKeys(this.#loadedThrough);
+        part;
+        part = await this.#readKeys(part.last)
+      ) {
         const keys = Buffer.from(part.keys.buffer, part.keys.byteOffset, part.keys.length);
         for (let at = 0; at < keys.length; at += 16) this.add(hashFromBlob(keys, at));
-        this.#readThrough = part.last;
+        this.#loadedThrough = part.last;
       }
-      this.#file = "read";
+      this.#loadState = "read";
     } catch (error) {
       // The reader is overloaded or closed. The next lookup resumes the loading.
       if (!(error instanceof OperatingFailure)) throw error;
-      this.#file = "unread";
+      this.#loadState = "unread";
     }
   }
 }

@@ -15,14 +15,14 @@
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
 import {
-  blockEntries,
+  blockView,
   blockWriter,
+  entriesPerBlock,
   entryBytes,
-  hashAt,
-  liveRuns,
-  placeAt,
-  type Run,
-  viewOf,
+  entryHashAt,
+  entryPlaceAt,
+  type IndexRun,
+  liveRunsReader,
 } from "./order-runs.ts";
 
 export interface MergeLimits {
@@ -50,12 +50,12 @@ type NextBlock = (after: readonly [hash: number, place: number]) => Uint8Array |
 
 /** Iterates in ascending order over the entries of one run that is being merged. */
 class RunCursor {
-  readonly run: Run;
+  readonly run: IndexRun;
   readonly #nextBlock: NextBlock;
   /** What to add to an entry's place (its order's offset in the run) to get its place in the merged run. */
-  readonly #shift: number;
-  #block = viewOf(new Uint8Array());
-  #at = 0;
+  readonly #placeOffset: number;
+  #block = blockView(new Uint8Array());
+  #nextEntryIndex = 0;
   /**
    * The hash of the current entry, or infinity after the last entry. `place` is the offset of the entry's order in the
    * merged run.
@@ -63,37 +63,39 @@ class RunCursor {
   hash = -1;
   place = -1;
 
-  constructor(run: Run, first: number, nextBlock: NextBlock) {
+  constructor(run: IndexRun, first: number, nextBlock: NextBlock) {
     this.run = run;
-    this.#shift = run.first - first;
+    this.#placeOffset = run.first - first;
     this.#nextBlock = nextBlock;
     this.advance();
   }
 
   advance(): void {
     do {
-      if (this.#at * entryBytes === this.#block.byteLength && !this.#readNextBlock()) return;
-      this.hash = hashAt(this.#block, this.#at);
-      this.place = placeAt(this.#block, this.#at) + this.#shift;
-      this.#at++;
+      if (this.#nextEntryIndex * entryBytes === this.#block.byteLength && !this.#readNextBlock()) return;
+      this.hash = entryHashAt(this.#block, this.#nextEntryIndex);
+      this.place = entryPlaceAt(this.#block, this.#nextEntryIndex) + this.#placeOffset;
+      this.#nextEntryIndex++;
       // Skip entries of orders that a copy removed.
-    } while (this.place - this.#shift >= this.run.next - this.run.first);
+    } while (this.place - this.#placeOffset >= this.run.next - this.run.first);
   }
 
   #readNextBlock(): boolean {
     const begun = this.#block.byteLength > 0;
-    const block = this.#nextBlock(begun ? [hashAt(this.#block, 0), placeAt(this.#block, 0)] : [-1, -1]);
+    const block = this.#nextBlock(
+      begun ? [entryHashAt(this.#block, 0), entryPlaceAt(this.#block, 0)] : [-1, -1],
+    );
     if (block === undefined) {
       this.hash = Number.POSITIVE_INFINITY;
       return false;
     }
-    this.#block = viewOf(block);
-    this.#at = 0;
+    this.#block = blockView(block);
+    this.#nextEntryIndex = 0;
     return true;
   }
 }
 
-interface Merge {
+interface RunMerge {
   /** The id of the run that this merge produces. */
   readonly id: number;
   readonly inputs: readonly RunCursor[];
@@ -107,7 +109,7 @@ export function runMerger(
   database: Database.Database,
   { fanIn, movedPerEntry, movedMin } = mergeLimits,
 ): (brought: number) => void {
-  const live = liveRuns(database);
+  const live = liveRunsReader(database);
   const begin = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (?, 0, ?, ?)");
   const setLive = database.prepare("UPDATE order_runs SET live = ? WHERE id = +?");
   const blockAfter = database
@@ -118,9 +120,9 @@ export function runMerger(
   const blocks = blockWriter(database);
   const remove = blockRemover(database);
   /** Merges in progress, keyed by the level of their inputs. */
-  const merges = new Map<number, Merge>();
+  const merges = new Map<number, RunMerge>();
 
-  const start = (level: number, runs: readonly Run[]): Merge => {
+  const start = (level: number, runs: readonly IndexRun[]): RunMerge => {
     const [first, next] = [runs[0]?.first ?? 0, runs.at(-1)?.next ?? 0];
     assert(next - first < 2 ** 32, "an order's offset in a run must fit into 32 bits");
     const id = Number(begin.run(level + 1, first, next).lastInsertRowid);
@@ -135,7 +137,7 @@ export function runMerger(
     return { id, inputs };
   };
 
-  const finish = (level: number, { id, inputs }: Merge): void => {
+  const finish = (level: number, { id, inputs }: RunMerge): void => {
     for (const { run } of inputs) setLive.run(0, run.id);
     setLive.run(1, id);
     merges.delete(level);
@@ -149,7 +151,7 @@ export function runMerger(
       let merge = merges.get(level);
       // Abandon the merge if its input runs have changed. That happens when a state copy into this store removes
       // orders.
-      if (merge !== undefined && !hasInputs(merge, runs)) merges.delete(level);
+      if (merge !== undefined && !hasSameInputs(merge, runs)) merges.delete(level);
       merge = merges.get(level);
       if (left <= 0 || runs.length < fanIn) continue;
       if (merge === undefined) {
@@ -162,13 +164,13 @@ export function runMerger(
       left -= moved;
     }
     remove(
-      Math.max(deletedBlocksMin, Math.ceil((addedEntries * (movedPerEntry + 2)) / blockEntries)),
+      Math.max(deletedBlocksMin, Math.ceil((addedEntries * (movedPerEntry + 2)) / entriesPerBlock)),
       new Set(Array.from(merges.values(), ({ id }) => id)),
     );
   };
 }
 
-const hasInputs = ({ inputs }: Merge, runs: readonly Run[]): boolean =>
+const hasSameInputs = ({ inputs }: RunMerge, runs: readonly IndexRun[]): boolean =>
   inputs.length === runs.length &&
   inputs.every(({ run }, i) => run.id === runs[i]?.id && run.next === runs[i]?.next);
 
@@ -177,7 +179,7 @@ const hasInputs = ({ inputs }: Merge, runs: readonly Run[]): boolean =>
  * `count` means that the merge is complete.
  */
 function moveEntries(
-  { id, inputs }: Merge,
+  { id, inputs }: RunMerge,
   count: number,
   put: (run: number, hash: number, place: number) => void,
 ): number {

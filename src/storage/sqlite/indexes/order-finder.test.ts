@@ -5,17 +5,17 @@ import { longTest } from "../../../lib/depth.test-support.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { isSameCustomer } from "../../../market/values/customer-key.ts";
-import { findOrders } from "../../store/all-pages.test-support.ts";
-import { copyAll } from "../../store/copying.test-support.ts";
+import { findAllOrders } from "../../store/all-pages.test-support.ts";
+import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
-import { appendRange, sampleRows } from "../../store/sample-entries.test-support.ts";
+import { appendEntryRange, sampleRows } from "../../store/sample-entries.test-support.ts";
 import { openForReading } from "../file/database.ts";
 import { Scratch } from "../scratch.test-support.ts";
 import { orderFinder } from "./order-finder.ts";
 
 /** Yields the sample entries with rules version 1, so that the database file stays in its first format. */
-function* underFirstRules(entries: Iterator<RowChanges, never>): Generator<RowChanges, never> {
+function* withRulesVersion1(entries: Iterator<RowChanges, never>): Generator<RowChanges, never> {
   for (;;) {
     const { value } = entries.next();
     yield { ...value, counters: { ...value.counters, rules: 1 } };
@@ -31,7 +31,7 @@ describe("the order finder", () => {
    * Asserts that the SQLite indexes find the same orders as the in-memory `model`, for several ranges of order numbers.
    */
   async function findsAllOf(model: Store): Promise<void> {
-    const orders = (await findOrders(model, { limit: 100_000 })).map(({ order }) => order);
+    const orders = (await findAllOrders(model, { limit: 100_000 })).map(({ order }) => order);
     const database = openForReading(scratch.file);
     try {
       const finder = orderFinder(database);
@@ -71,7 +71,7 @@ describe("the order finder", () => {
 
   it("the order finder returns all orders of an item, customer or reference within a range of numbers, newest first", async () => {
     const [store, model] = [await scratch.open(), openMemoryStore()];
-    appendRange(sampleRows(), 0, 300, [store, model]);
+    appendEntryRange(sampleRows(), 0, 300, [store, model]);
     await store.flush();
     await findsAllOf(model);
   });
@@ -81,20 +81,20 @@ describe("the order finder", () => {
     async () => {
       const [store, model] = [await scratch.open(), openMemoryStore()];
       const entries = sampleRows();
-      appendRange(underFirstRules(entries), 0, 100, [store, model]);
+      appendEntryRange(withRulesVersion1(entries), 0, 100, [store, model]);
       await store.flush();
       assert.equal(formatOf(), 3);
       await findsAllOf(model);
       const ofCustomer = { customer: "customer 1", limit: 1_000 };
-      assert.deepEqual(await findOrders(store, ofCustomer), await findOrders(model, ofCustomer));
+      assert.deepEqual(await findAllOrders(store, ofCustomer), await findAllOrders(model, ofCustomer));
       for (let from = 100; from < 300; from += 50) {
-        appendRange(entries, from, from + 50, [store, model]);
+        appendEntryRange(entries, from, from + 50, [store, model]);
         await store.flush();
         assert.equal(formatOf(), 5);
         await findsAllOf(model);
         for (const filter of [{ customer: "customer 1" }, { reference: "reference 2" }, { item: 2 }]) {
           const limited = { ...filter, limit: 1_000 };
-          assert.deepEqual(await findOrders(store, limited), await findOrders(model, limited));
+          assert.deepEqual(await findAllOrders(store, limited), await findAllOrders(model, limited));
         }
       }
     },
@@ -106,7 +106,7 @@ describe("the order finder", () => {
       const model = openMemoryStore();
       const entries = sampleRows();
       let store = await scratch.open();
-      appendRange(underFirstRules(entries), 0, 100, [store, model]);
+      appendEntryRange(withRulesVersion1(entries), 0, 100, [store, model]);
       await store.close();
       const database = new Database(scratch.file);
       database.exec(
@@ -117,7 +117,7 @@ describe("the order finder", () => {
       store = await scratch.open();
       assert.equal(formatOf(), 4);
       await findsAllOf(model);
-      appendRange(entries, 100, 200, [store, model]);
+      appendEntryRange(entries, 100, 200, [store, model]);
       await store.flush();
       assert.equal(formatOf(), 5);
       await findsAllOf(model);
@@ -133,13 +133,13 @@ describe("the order finder", () => {
         scratch.begin();
         const [store, source] = [await scratch.open(), openMemoryStore()];
         const entries = sampleRows();
-        if (had > 0) appendRange(underFirstRules(entries), 0, had, [store, source]);
+        if (had > 0) appendEntryRange(withRulesVersion1(entries), 0, had, [store, source]);
         await store.flush();
-        appendRange(entries, had, 200, [source]);
-        await copyAll(await source.openSnapshot(), await store.beginCopy());
+        appendEntryRange(entries, had, 200, [source]);
+        await copyWholeSnapshot(await source.openSnapshot(), await store.beginCopy());
         assert.equal(formatOf(), 5);
         await findsAllOf(source);
-        appendRange(entries, 200, 300, [store, source]);
+        appendEntryRange(entries, 200, 300, [store, source]);
         await store.flush();
         await findsAllOf(source);
       }

@@ -10,14 +10,14 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { itemOrdersReader } from "./item-orders.ts";
 import {
-  hashAt,
+  blockView,
+  entryHashAt,
+  entryPlaceAt,
   hashOfItem,
   hashOfText,
+  type IndexRun,
   lastEntryUpTo,
-  liveRuns,
-  placeAt,
-  type Run,
-  viewOf,
+  liveRunsReader,
 } from "./order-runs.ts";
 
 /** Finds the orders that match `value` and have numbers between `after` and `before` (both exclusive), newest first. */
@@ -32,33 +32,33 @@ export interface OrderFinder {
 /** How many order numbers are read from an index at a time: about one page of API results. */
 export const numbersPerChunk = 100;
 
-type Chunk<Value> = (value: Value, after: number, before: number) => OrderNumber[];
+type ReadChunk<Value> = (value: Value, after: number, before: number) => OrderNumber[];
 
 export function orderFinder(database: Database.Database): OrderFinder {
   const inRuns = runsReader(database);
   const finder = <Value>(hashOf: (value: Value) => number, earlier: FindOrders<Value>): FindOrders<Value> =>
     function* (value, after, before) {
       let next = before;
-      for (const number of inChunks(inRuns)(hashOf(value), after, before)) {
+      for (const number of iterateInChunks(inRuns)(hashOf(value), after, before)) {
         yield number;
         next = number;
       }
       // Continue in the legacy index tables, whose orders are all older than those in the runs.
       yield* earlier(value, after, next);
     };
-  const spelledAs = finder((text) => hashOfText("customer", text), earlierOrders(database, "customer"));
-  const spelledOtherwise = otherSpellings(database);
+  const spelledAs = finder((text) => hashOfText("customer", text), legacyOrderFinder(database, "customer"));
+  const spelledOtherwise = variantSpellingFinder(database);
   return {
     ofItem: finder(hashOfItem, itemOrdersReader(database)),
     ofCustomer: (customer, after, before) => {
       const key = customerKey(customer);
       return mergeDescending(spelledAs(key, after, before), spelledOtherwise(key, after, before));
     },
-    ofReference: finder((text) => hashOfText("reference", text), earlierOrders(database, "reference")),
+    ofReference: finder((text) => hashOfText("reference", text), legacyOrderFinder(database, "reference")),
   };
 }
 
-export function inChunks<Value>(read: Chunk<Value>): FindOrders<Value> {
+export function iterateInChunks<Value>(read: ReadChunk<Value>): FindOrders<Value> {
   return function* (value, after, before) {
     for (let next = before; ; ) {
       const numbers = read(value, after, next);
@@ -74,28 +74,31 @@ export function inChunks<Value>(read: Chunk<Value>): FindOrders<Value> {
  * Finds orders by customer or reference in the legacy index tables, which cover the orders from before the file's
  * format was upgraded (see sql-schema.ts).
  */
-function earlierOrders(database: Database.Database, column: "customer" | "reference"): FindOrders<string> {
+function legacyOrderFinder(
+  database: Database.Database,
+  column: "customer" | "reference",
+): FindOrders<string> {
   const select = database
     .prepare(
       `SELECT number FROM ${column}_orders WHERE ${column} = +? AND number > +? AND number < +? ` +
         `ORDER BY number DESC LIMIT ${numbersPerChunk}`,
     )
     .pluck();
-  return inChunks((value, after, before) => select.all(value, after, before) as OrderNumber[]);
+  return iterateInChunks((value, after, before) => select.all(value, after, before) as OrderNumber[]);
 }
 
 /**
  * Finds the orders in which the customer is not spelled in normalised form (customer-spellings.ts). The join with
  * `orders` skips leftover rows of orders that an abandoned state copy had added.
  */
-function otherSpellings(database: Database.Database): FindOrders<string> {
+function variantSpellingFinder(database: Database.Database): FindOrders<string> {
   const select = database
     .prepare(
       "SELECT number FROM customer_spellings CROSS JOIN orders USING (number) " +
         `WHERE hash = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
     )
     .pluck();
-  return inChunks(
+  return iterateInChunks(
     (key, after, before) => select.all(hashOfText("customer", key), after, before) as OrderNumber[],
   );
 }
@@ -116,8 +119,8 @@ export function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumb
  * Returns a function that reads one chunk of order numbers for a hash from the index runs. It uses one transaction per
  * chunk, because runs may be merged between chunks.
  */
-function runsReader(database: Database.Database): Chunk<number> {
-  const live = liveRuns(database);
+function runsReader(database: Database.Database): ReadChunk<number> {
+  const live = liveRunsReader(database);
   const walk = runWalker(database);
   return database.transaction((hash: number, after: number, before: number) => {
     const found: OrderNumber[] = [];
@@ -130,7 +133,7 @@ function runsReader(database: Database.Database): Chunk<number> {
   });
 }
 
-type WalkRun = (run: Run, hash: number, after: number, before: number, found: OrderNumber[]) => void;
+type WalkRun = (run: IndexRun, hash: number, after: number, before: number, found: OrderNumber[]) => void;
 
 function runWalker(database: Database.Database): WalkRun {
   const blockUpTo = database
@@ -142,13 +145,13 @@ function runWalker(database: Database.Database): WalkRun {
     for (let upTo = Math.min(before, run.next) - 1 - run.first; upTo >= 0; ) {
       const bytes = blockUpTo.get(run.id, hash, upTo) as Uint8Array | undefined;
       if (bytes === undefined) return;
-      const block = viewOf(bytes);
+      const block = blockView(bytes);
       for (let at = lastEntryUpTo(block, hash, upTo); at >= 0; at--) {
-        const number = run.first + placeAt(block, at);
-        if (hashAt(block, at) !== hash || number <= after || found.length === numbersPerChunk) return;
+        const number = run.first + entryPlaceAt(block, at);
+        if (entryHashAt(block, at) !== hash || number <= after || found.length === numbersPerChunk) return;
         found.push(number as OrderNumber);
       }
-      upTo = placeAt(block, 0) - 1;
+      upTo = entryPlaceAt(block, 0) - 1;
     }
   };
 }

@@ -12,7 +12,7 @@ import type Database from "better-sqlite3";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 
-export interface Run {
+export interface IndexRun {
   readonly id: number;
   /** The run's merge level: how many times its entries have been merged. */
   readonly level: number;
@@ -28,11 +28,11 @@ export interface Run {
  * Returns a function that lists the *live* runs, which are those that searches use, oldest first. Together they cover
  * consecutive orders.
  */
-export function liveRuns(database: Database.Database): () => readonly Run[] {
+export function liveRunsReader(database: Database.Database): () => readonly IndexRun[] {
   const select = database.prepare(
     "SELECT id, level, first, next FROM order_runs WHERE live = 1 ORDER BY first",
   );
-  return () => select.all() as Run[];
+  return () => select.all() as IndexRun[];
 }
 
 /**
@@ -48,13 +48,14 @@ export function trimRuns(database: Database.Database, from: number): void {
  * entries fills one SQLite page.
  */
 export const entryBytes = 8;
-export const blockEntries = 500;
+export const entriesPerBlock = 500;
 
-export const viewOf = (block: Uint8Array): DataView =>
+export const blockView = (block: Uint8Array): DataView =>
   new DataView(block.buffer, block.byteOffset, block.byteLength);
 
-export const hashAt = (block: DataView, index: number): number => block.getUint32(index * entryBytes, true);
-export const placeAt = (block: DataView, index: number): number =>
+export const entryHashAt = (block: DataView, index: number): number =>
+  block.getUint32(index * entryBytes, true);
+export const entryPlaceAt = (block: DataView, index: number): number =>
   block.getUint32(index * entryBytes + 4, true);
 
 /**
@@ -63,7 +64,7 @@ export const placeAt = (block: DataView, index: number): number =>
  */
 export function lastEntryUpTo(block: DataView, hash: number, place: number): number {
   const isGreater = (index: number): boolean =>
-    (hashAt(block, index) - hash || placeAt(block, index) - place) > 0;
+    (entryHashAt(block, index) - hash || entryPlaceAt(block, index) - place) > 0;
   return firstIndexWhere(0, block.byteLength / entryBytes, isGreater) - 1;
 }
 
@@ -76,12 +77,12 @@ export interface BlockWriter {
 
 export function blockWriter(database: Database.Database): BlockWriter {
   const insert = database.prepare("INSERT INTO order_blocks (run, hash, place, entries) VALUES (?, ?, ?, ?)");
-  const block = Buffer.alloc(blockEntries * entryBytes);
-  const view = viewOf(block);
+  const block = Buffer.alloc(entriesPerBlock * entryBytes);
+  const view = blockView(block);
   let of = 0;
   let length = 0;
   const end = (): void => {
-    if (length > 0) insert.run(of, hashAt(view, 0), placeAt(view, 0), block.subarray(0, length));
+    if (length > 0) insert.run(of, entryHashAt(view, 0), entryPlaceAt(view, 0), block.subarray(0, length));
     length = 0;
   };
   return {
@@ -125,7 +126,7 @@ function finalizeHash(hash: number): number {
  * Calls `add` with each hash under which the order is indexed: those of its items, its customer and its references. The
  * same hash may be passed twice.
  */
-export function forEachHash(
+export function forEachIndexHash(
   { lines, customer, reference, details }: OrderRow,
   add: (hash: number) => void,
 ): void {

@@ -4,13 +4,13 @@ import type Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import type { RowWriter } from "../tables/bulk-insert.ts";
 import { type MergeLimits, runMerger } from "./merge-runs.ts";
-import { blockWriter, forEachHash } from "./order-runs.ts";
+import { blockWriter, forEachIndexHash } from "./order-runs.ts";
 
 /**
  * The most order numbers that a new run can span. For sorting, an entry's hash and its order's offset are packed into
  * one number that a double represents exactly, and the offset gets the lower 21 bits.
  */
-const placesMax = 2 ** 21;
+const ordersPerNewRunMax = 2 ** 21;
 
 /**
  * Returns a writer that indexes each transaction's orders as one run. Order numbers must ascend. The writer's `end`
@@ -30,7 +30,7 @@ export function runWriter(database: Database.Database, limits?: MergeLimits): Ro
       larger.set(entries);
       entries = larger;
     }
-    entries[length++] = hash * placesMax + place;
+    entries[length++] = hash * ordersPerNewRunMax + place;
   };
   const write = (): void => {
     if (length === 0) return;
@@ -42,18 +42,18 @@ export function runWriter(database: Database.Database, limits?: MergeLimits): Ro
       const entry = entries[i] as number;
       if (entry === last) continue;
       last = entry;
-      const hash = Math.floor(entry / placesMax);
-      blocks.put(run, hash, entry - hash * placesMax);
+      const hash = Math.floor(entry / ordersPerNewRunMax);
+      blocks.put(run, hash, entry - hash * ordersPerNewRunMax);
     }
     blocks.end();
     length = 0;
   };
   return {
     add(order) {
-      if (length > 0 && order.number - first >= placesMax) write();
+      if (length > 0 && order.number - first >= ordersPerNewRunMax) write();
       if (length === 0) first = order.number;
       place = order.number - first;
-      forEachHash(order, put);
+      forEachIndexHash(order, put);
     },
     end() {
       const addedEntries = length;

@@ -10,8 +10,8 @@ import {
   type RevenueReport,
   RevenueReportBuilder,
 } from "../../../market/revenue/revenue-report.ts";
-import { storedRevenue } from "./revenue-tables.ts";
-import { revenueWork, unsummedFrom, unsummedReader } from "./unsummed-revenue.ts";
+import { storedRevenueReader } from "./revenue-tables.ts";
+import { emptySumsFrom, revenueWorkLimits, unsummedReader } from "./unsummed-revenue.ts";
 
 /**
  * Returns a function that reads a revenue report. That function returns `undefined` while too many orders and refunds
@@ -20,14 +20,14 @@ import { revenueWork, unsummedFrom, unsummedReader } from "./unsummed-revenue.ts
 export function revenueQuery(
   database: Database.Database,
 ): (bounds: PeriodBounds) => RevenueReport | undefined {
-  const stored = storedRevenue(database);
+  const stored = storedRevenueReader(database);
   const read = unsummedReader(database);
   const positionNow = database.prepare("SELECT position FROM state").pluck();
   const nameOf = database.prepare("SELECT name FROM items WHERE id = +?").pluck();
   return database.transaction((bounds: PeriodBounds) => {
     const mark = stored.mark();
-    const unsummed = unsummedFrom(mark);
-    if (!read(unsummed, revenueWork.report)) return undefined;
+    const unsummed = emptySumsFrom(mark);
+    if (!read(unsummed, revenueWorkLimits.report)) return undefined;
     const report = new RevenueReportBuilder(bounds);
     report.add(unsummed.sums);
     if (mark !== undefined) {

@@ -20,7 +20,7 @@ import { addCash, type CashTotals, cashTotals } from "../../../market/revenue/ca
 import { type ExactSum, toExactSum } from "../../../market/revenue/exact-sum.ts";
 import { ItemSums } from "../../../market/revenue/item-sums.ts";
 import { addTotals, type RevenueSums, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
-import { noTax, plusTax, type TaxEntry } from "../../../market/revenue/tax-totals.ts";
+import { addTaxTotals, type TaxEntry, zeroTaxTotals } from "../../../market/revenue/tax-totals.ts";
 
 /**
  * How far the revenue sums reach: the number of the first order that is not summed, and the positions of the last
@@ -38,25 +38,25 @@ export interface RevenueMark {
  * combines this many spans: 4 hours, 64 hours, about 43 days. The fan-out and the number of levels are part of the file
  * format.
  */
-const fanOut = 16;
-const topLevel = 3;
+const spansPerLevel = 16;
+const topSpanLevel = 3;
 
-const piecesMax = 16;
+const piecesPerSpanMax = 16;
 
 /** A sum as stored in SQLite: a number, or text if it exceeds JavaScript's safe integers. */
 type SumColumn = number | string;
 type TotalsColumns = readonly [number, SumColumn, SumColumn, SumColumn, SumColumn, SumColumn];
 
-const toColumn = (sum: ExactSum): SumColumn => (typeof sum === "number" ? sum : `${sum}`);
-const fromColumn = (sum: SumColumn): ExactSum => (typeof sum === "number" ? sum : toExactSum(sum));
+const sumToColumn = (sum: ExactSum): SumColumn => (typeof sum === "number" ? sum : `${sum}`);
+const sumFromColumn = (sum: SumColumn): ExactSum => (typeof sum === "number" ? sum : toExactSum(sum));
 
 function totalsFromColumns(row: TotalsColumns): RevenueTotals {
   return {
-    revenueMinor: fromColumn(row[1]),
-    orders: fromColumn(row[2]),
-    units: fromColumn(row[3]),
-    returnedMinor: fromColumn(row[4]),
-    returnedUnits: fromColumn(row[5]),
+    revenueMinor: sumFromColumn(row[1]),
+    orders: sumFromColumn(row[2]),
+    units: sumFromColumn(row[3]),
+    returnedMinor: sumFromColumn(row[4]),
+    returnedUnits: sumFromColumn(row[5]),
   };
 }
 
@@ -66,7 +66,7 @@ type TaxColumns = readonly [quarter: number, label: string, included: number, Su
 const taxFromColumns = ([quarter, label, included, collected, refunded]: TaxColumns): TaxEntry => [
   quarter,
   { ...(label !== "" && { label }), included: included === 1 },
-  { collectedMinor: fromColumn(collected), refundedMinor: fromColumn(refunded) },
+  { collectedMinor: sumFromColumn(collected), refundedMinor: sumFromColumn(refunded) },
 ];
 
 /**
@@ -85,7 +85,7 @@ export interface StoredRevenue {
   items(first: number, end: number): Iterable<Uint8Array>;
 }
 
-export function storedRevenue(database: Database.Database): StoredRevenue {
+export function storedRevenueReader(database: Database.Database): StoredRevenue {
   const mark = database.prepare(
     "SELECT next_order AS nextOrder, returns, cancellations, refunds FROM sales_mark NATURAL JOIN cash_mark NATURAL JOIN tax_mark",
   );
@@ -102,11 +102,11 @@ export function storedRevenue(database: Database.Database): StoredRevenue {
    */
   function* items(level: number, first: number, end: number): Iterable<Uint8Array> {
     const own = (from: number, to: number) => pieces.iterate(level, from, to) as Iterable<Uint8Array>;
-    const [upperFirst, upperEnd] = [Math.ceil(first / fanOut), Math.floor(end / fanOut)];
-    if (level === topLevel || upperFirst >= upperEnd) return yield* own(first, end);
-    yield* own(first, upperFirst * fanOut);
+    const [upperFirst, upperEnd] = [Math.ceil(first / spansPerLevel), Math.floor(end / spansPerLevel)];
+    if (level === topSpanLevel || upperFirst >= upperEnd) return yield* own(first, end);
+    yield* own(first, upperFirst * spansPerLevel);
     yield* items(level + 1, upperFirst, upperEnd);
-    yield* own(upperEnd * fanOut, end);
+    yield* own(upperEnd * spansPerLevel, end);
   }
 
   return {
@@ -141,7 +141,7 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
     .prepare("SELECT * FROM tax_totals WHERE quarter = +? AND label = +? AND included = +?")
     .raw();
   const setTax = database.prepare("REPLACE INTO tax_totals VALUES (?, ?, ?, ?, ?)");
-  const stored = storedRevenue(database);
+  const stored = storedRevenueReader(database);
   const getTotals = database.prepare("SELECT * FROM sales_totals WHERE quarter = +?").raw();
   const setTotals = database.prepare("REPLACE INTO sales_totals VALUES (?, ?, ?, ?, ?, ?)");
   const ofSpan = "FROM item_sales WHERE level = +? AND span = +?";
@@ -158,7 +158,7 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
     const totals = { ...more };
     if (row !== undefined) addTotals(totals, totalsFromColumns(row));
     const { revenueMinor, orders, units, returnedMinor, returnedUnits } = totals;
-    setTotals.run(quarter, ...[revenueMinor, orders, units, returnedMinor, returnedUnits].map(toColumn));
+    setTotals.run(quarter, ...[revenueMinor, orders, units, returnedMinor, returnedUnits].map(sumToColumn));
   }
 
   function addToCash(quarter: number, more: CashTotals): void {
@@ -172,13 +172,16 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
   function addToTax([quarter, { label = "", included }, more]: TaxEntry): void {
     const key = [quarter, label, included ? 1 : 0];
     const row = getTax.get(...key) as TaxColumns | undefined;
-    const { collectedMinor, refundedMinor } = plusTax(row ? taxFromColumns(row)[2] : noTax, more);
-    setTax.run(...key, toColumn(collectedMinor), toColumn(refundedMinor));
+    const { collectedMinor, refundedMinor } = addTaxTotals(
+      row ? taxFromColumns(row)[2] : zeroTaxTotals,
+      more,
+    );
+    setTax.run(...key, sumToColumn(collectedMinor), sumToColumn(refundedMinor));
   }
 
   function addToSpan(level: number, span: number, piece: Uint8Array): void {
     const pieces = [piece];
-    if ((countPieces.get(level, span) as number) >= piecesMax) {
+    if ((countPieces.get(level, span) as number) >= piecesPerSpanMax) {
       pieces.push(...(getPieces.all(level, span) as Uint8Array[]));
       removePieces.run(level, span);
     }
@@ -197,9 +200,9 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
       span,
       piece: itemSums.merge([items.peek()]),
     }));
-    for (let level = 0; level <= topLevel; level++) {
+    for (let level = 0; level <= topSpanLevel; level++) {
       if (level > 0) {
-        const upper = Map.groupBy(spans, ({ span }) => Math.floor(span / fanOut));
+        const upper = Map.groupBy(spans, ({ span }) => Math.floor(span / spansPerLevel));
         spans = Array.from(upper, ([span, parts]) => ({
           span,
           piece: merge(parts.map(({ piece }) => piece)),

@@ -5,9 +5,9 @@
  */
 import Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
-import { readFailure } from "../file/file-failure.ts";
-import { revenueAdder, storedRevenue } from "./revenue-tables.ts";
-import { addNextOrder, revenueWork, unsummedFrom, unsummedReader } from "./unsummed-revenue.ts";
+import { toReadFailure } from "../file/file-failure.ts";
+import { revenueAdder, storedRevenueReader } from "./revenue-tables.ts";
+import { addNextOrder, emptySumsFrom, revenueWorkLimits, unsummedReader } from "./unsummed-revenue.ts";
 
 /** Maintains the stored revenue sums. After a failed transaction, discard this writer and create a new one. */
 export interface RevenueWriter {
@@ -21,11 +21,11 @@ export interface RevenueWriter {
 
 export function revenueWriter(
   database: Database.Database,
-  work: Readonly<Record<"stored" | "step", number>> = revenueWork,
+  work: Readonly<Record<"stored" | "step", number>> = revenueWorkLimits,
 ): RevenueWriter {
   const read = unsummedReader(database);
   const store = revenueAdder(database);
-  let unsummed = unsummedFrom(storedRevenue(database).mark());
+  let unsummed = emptySumsFrom(storedRevenueReader(database).mark());
   let isBehind = false;
   return {
     add(order) {
@@ -36,10 +36,10 @@ export function revenueWriter(
         isBehind = !read(unsummed, work.step);
         if (unsummed.work < work.stored) return;
         store(unsummed.sums, unsummed.mark);
-        unsummed = unsummedFrom(unsummed.mark);
+        unsummed = emptySumsFrom(unsummed.mark);
       } catch (error) {
         // Pass SQLite's own errors on unchanged, because they may mean that the disk is full.
-        throw error instanceof Database.SqliteError ? error : readFailure(database.name, error, false);
+        throw error instanceof Database.SqliteError ? error : toReadFailure(database.name, error, false);
       }
     },
     get isBehind() {

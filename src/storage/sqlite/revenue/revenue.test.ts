@@ -8,20 +8,20 @@ import { present } from "../../../lib/assert.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { itemId, logIndex, orderNumber, position, term } from "../../../lib/units.ts";
 import { returnsIn } from "../../../market/changes/order-changes.ts";
-import { noCash } from "../../../market/revenue/cash-totals.ts";
+import { zeroCashTotals } from "../../../market/revenue/cash-totals.ts";
 import { toExactSum } from "../../../market/revenue/exact-sum.ts";
 import type { PeriodBounds, RevenueReport } from "../../../market/revenue/revenue-report.ts";
 import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
-import { findChanges } from "../../store/all-pages.test-support.ts";
-import { copyAll } from "../../store/copying.test-support.ts";
+import { findAllChanges } from "../../store/all-pages.test-support.ts";
+import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import { sampleKey } from "../../store/sample-entries.test-support.ts";
 import { orderIndexWriter } from "../indexes/order-index-writer.ts";
 import { failsWith, Scratch } from "../scratch.test-support.ts";
 import { EntryGroup } from "../tables/entry-group.ts";
-import { allTables } from "../tables/sql-schema.ts";
+import { allTablesSql } from "../tables/sql-schema.ts";
 import { appendOnlyWriters, groupWriter } from "../write-group.ts";
 import { revenueQuery } from "./revenue-query.ts";
 import { type RevenueWriter, revenueWriter } from "./revenue-writer.ts";
@@ -31,9 +31,9 @@ const firstQuarter = 2_000_000;
  * The prices of the test's items. The first is free. The last is so expensive that the revenue of two orders exceeds
  * the safe integers.
  */
-const prices = [0, ...Array.from({ length: 13 }, (_, i) => 100 * (1 + (i % 5))), 999_999_999_999];
+const itemPrices = [0, ...Array.from({ length: 13 }, (_, i) => 100 * (1 + (i % 5))), 999_999_999_999];
 
-interface History {
+interface HistoryOptions {
   readonly entries: number;
   /**
    * How many quarters of an hour the clock may jump forwards between two log entries. It may also jump back by half as
@@ -45,7 +45,7 @@ interface History {
   readonly hasTaxes?: boolean;
 }
 
-const adjustments = [
+const taxAdjustments = [
   { kind: "tax", amountMinor: 19, label: "VAT" },
   { kind: "tax", amountMinor: 7, label: "VAT", line: 0, included: true },
   { kind: "tax", amountMinor: 5, of: "shipping" },
@@ -57,7 +57,7 @@ const adjustments = [
  */
 function randomEntries(
   seed: number,
-  { entries, quartersPerJump, linesMax, hasTaxes }: History,
+  { entries, quartersPerJump, linesMax, hasTaxes }: HistoryOptions,
 ): RowChanges[] {
   const random = seededRandom(seed);
   const between = (least: number, most: number): number => integerBetween(random, least, most);
@@ -89,14 +89,15 @@ function randomEntries(
     });
     const lines =
       chance < 0.5
-        ? [line(prices.length, 8_999)]
+        ? [line(itemPrices.length, 8_999)]
         : Array.from({ length: between(1, linesMax) }, () =>
-            line(between(1, prices.length - 1), between(1, 3)),
+            line(between(1, itemPrices.length - 1), between(1, 3)),
           );
-    if (hasTaxes) return { kind: "place", id, side: "buy", shape: "lines", lines, adjustments };
+    if (hasTaxes)
+      return { kind: "place", id, side: "buy", shape: "lines", lines, adjustments: taxAdjustments };
     return { kind: "place", id, side: random() < 0.85 ? "buy" : "sell", shape: "lines", lines };
   };
-  const items = prices.map((priceMinor, i) => ({ name: `item ${i + 1}`, priceMinor, quantity: 10 ** 9 }));
+  const items = itemPrices.map((priceMinor, i) => ({ name: `item ${i + 1}`, priceMinor, quantity: 10 ** 9 }));
   const definition = {
     name: "shop",
     resource: "things",
@@ -122,7 +123,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
   const periods = bounds
     .slice(1)
     .map(() => ({ revenueMinor: 0n, orders: 0n, units: 0n, returnedMinor: 0n, returnedUnits: 0n }));
-  const items = prices.map((_, i) => ({ id: i + 1, units: 0n, revenueMinor: 0n }));
+  const items = itemPrices.map((_, i) => ({ id: i + 1, units: 0n, revenueMinor: 0n }));
   for (const { number, side, at, lines } of entries.flatMap(({ orders }) => orders)) {
     const period = periods[bounds.findLastIndex((bound) => bound * quarterMs <= at)];
     if (period === undefined || side !== "buy") continue;
@@ -140,7 +141,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
       period.returnedMinor += back * BigInt(priceMinor);
     }
   }
-  const cash = periods.map(() => ({ ...noCash(), refundedMinor: 0n }));
+  const cash = periods.map(() => ({ ...zeroCashTotals(), refundedMinor: 0n }));
   const refund = (at: number, amount: number): void => {
     const period = cash[bounds.findLastIndex((bound) => bound * quarterMs <= at)];
     if (period !== undefined) period.refundedMinor += BigInt(amount);
@@ -174,7 +175,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
   };
 }
 
-const withoutSums: RevenueWriter = { add() {}, step() {}, isBehind: false };
+const noOpRevenueWriter: RevenueWriter = { add() {}, step() {}, isBehind: false };
 
 test("a revenue report matches a naive sum over all orders, despite clock jumps, restarts, runs of older versions and state copies", () => {
   const check = (seed: number, quartersPerJump: number, stored: number): void => {
@@ -184,7 +185,7 @@ test("a revenue report matches a naive sum over all orders, despite clock jumps,
     const nearOrder = (): number =>
       present(quarters[integerBetween(random, 0, quarters.length - 1)], "an order") +
       integerBetween(random, -1, 1);
-    const database = new Database(":memory:").exec(allTables);
+    const database = new Database(":memory:").exec(allTablesSql);
     const report = revenueQuery(database);
     const checkThrough = (count: number): void => {
       const some = [nearOrder(), nearOrder(), ...(random() < 0.3 ? [0, 2 * firstQuarter] : [])];
@@ -196,7 +197,7 @@ test("a revenue report matches a naive sum over all orders, despite clock jumps,
       write: groupWriter(database, orderIndexWriter(database), revenue),
     });
     const restart = () =>
-      start(random() < 0.3 ? withoutSums : revenueWriter(database, { stored, step: 2 * stored }));
+      start(random() < 0.3 ? noOpRevenueWriter : revenueWriter(database, { stored, step: 2 * stored }));
     let program = restart();
     const own = entries.length - 10;
     for (const [i, rows] of entries.slice(0, own).entries()) {
@@ -237,9 +238,9 @@ test("a revenue report matches a naive sum over all orders, despite clock jumps,
 test("reported tax totals match the memory store's, even after version 0.4, which ignores taxes, has updated the revenue sums", async () => {
   const entries = randomEntries(1, { entries: 120, quartersPerJump: 3, linesMax: 3, hasTaxes: true });
   const bounds = [0, firstQuarter + 3, firstQuarter + 9, 2 * firstQuarter];
-  const [model, database] = [openMemoryStore(), new Database(":memory:").exec(allTables)];
+  const [model, database] = [openMemoryStore(), new Database(":memory:").exec(allTablesSql)];
   const [write, report] = [
-    groupWriter(database, orderIndexWriter(database), withoutSums),
+    groupWriter(database, orderIndexWriter(database), noOpRevenueWriter),
     revenueQuery(database),
   ];
   for (const [i, rows] of entries.entries()) {
@@ -268,7 +269,7 @@ test("after a state copy, revenue reports are unavailable until the store has su
   const model = openMemoryStore();
   for (const [i, rows] of entries.slice(0, -1).entries()) model.append(logIndex(i + 1), term(1), rows);
   const store = await scratch.open();
-  await copyAll(await model.openSnapshot(), await store.beginCopy(), 1 << 20);
+  await copyWholeSnapshot(await model.openSnapshot(), await store.beginCopy(), 1 << 20);
   const bounds = [0, firstQuarter + 100, firstQuarter + 333, 2 * firstQuarter];
   await assert.rejects(store.revenue(bounds), failsWith("unavailable", /still being summed/));
 
@@ -284,7 +285,7 @@ test("after a state copy, revenue reports are unavailable until the store has su
     assert.deepEqual(await each.revenue(bounds), naiveReport(entries, bounds));
 
   const through = position(present(entries.at(-1), "an entry").counters.position - 100);
-  const feed = await findChanges(model, { through, limit: 1_000 });
+  const feed = await findAllChanges(model, { through, limit: 1_000 });
   for (let order = orderNumber(0); order < 10; order++) {
     const expected = feed.filter(({ changes }) =>
       changes.some(
@@ -293,6 +294,6 @@ test("after a state copy, revenue reports are unavailable until the store has su
     );
     assert.notEqual(expected.length, 0);
     for (const each of [store, model])
-      assert.deepEqual(await findChanges(each, { order, through, limit: 1 }), expected);
+      assert.deepEqual(await findAllChanges(each, { order, through, limit: 1 }), expected);
   }
 });

@@ -5,31 +5,31 @@
 import type Database from "better-sqlite3";
 import { assert, present } from "../../../lib/assert.ts";
 import { position as toPosition } from "../../../lib/units.ts";
-import { eventsIn } from "../../../market/changes/event-changes.ts";
+import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import {
   RevenueSums,
+  refundsForRevenue,
   type SummedOrder,
   type SummedRefund,
-  summedRefunds,
 } from "../../../market/revenue/revenue-sums.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import {
   type JournalColumns,
-  joinDetails,
+  joinOrderDetailsSql,
   journalFromColumns,
   type OrderStateColumns,
-  stateFromColumns,
+  orderStateFromColumns,
 } from "../tables/columns.ts";
-import { changesFinder, type StateBounds } from "../tables/tables.ts";
+import { orderChangesLoader, type StateBounds } from "../tables/tables.ts";
 import type { RevenueMark } from "./revenue-tables.ts";
 
 /**
  * Limits on the work of summing revenue. One unit of work is roughly one order line or one component of a bundle (see
  * `countParts`), and takes a few microseconds.
  */
-export const revenueWork = {
+export const revenueWorkLimits = {
   /**
    * The revenue writer stores its in-memory sums once they represent this much work. Until then, each report has to
    * read those orders itself.
@@ -50,7 +50,7 @@ export interface UnsummedRevenue {
   work: number;
 }
 
-export const unsummedFrom = (
+export const emptySumsFrom = (
   mark: RevenueMark = { nextOrder: 0, returns: 0, cancellations: 0, refunds: 0 },
 ): UnsummedRevenue => ({
   sums: new RevenueSums(),
@@ -97,7 +97,9 @@ interface RefundedOrder {
 type RefundColumns = { readonly position: number; readonly number: number } | JournalColumns;
 
 const orderNumberOf = (row: RefundColumns): number =>
-  "number" in row ? row.number : present(eventsIn([journalFromColumns(row)])[0], "a refund's event").order;
+  "number" in row
+    ? row.number
+    : present(orderEventsIn([journalFromColumns(row)])[0], "a refund's event").order;
 
 /**
  * Returns a function that adds further orders and refunds to the in-memory sums, doing at most about `workMax` of work.
@@ -108,9 +110,9 @@ export function unsummedReader(
   database: Database.Database,
 ): (unsummed: UnsummedRevenue, workMax: number) => boolean {
   const state = database.prepare("SELECT next_order AS nextOrder, position FROM state");
-  const selectOrders = `SELECT side, at, lines, number, total_minor, details FROM orders ${joinDetails} WHERE`;
+  const selectOrders = `SELECT side, at, lines, number, total_minor, details FROM orders ${joinOrderDetailsSql} WHERE`;
   const orders = database.prepare(`${selectOrders} number >= +? AND number < +? ORDER BY number`).raw();
-  const oneOrder = database.prepare(`SELECT * FROM order_states ${joinDetails} WHERE number = +?`);
+  const oneOrder = database.prepare(`SELECT * FROM order_states ${joinOrderDetailsSql} WHERE number = +?`);
   const afterGap = database.prepare("SELECT next FROM skipped_orders WHERE first = +?").pluck();
   const between = "WHERE position > +? AND position <= +? ORDER BY position";
   const refundTables = [
@@ -121,7 +123,7 @@ export function unsummedReader(
     ],
     ["cancellations", database.prepare(`SELECT position, number FROM cancellations ${between}`)],
   ] as const;
-  const withChanges = changesFinder(database);
+  const withChanges = orderChangesLoader(database);
 
   return (unsummed, workMax) => {
     const { nextOrder = 0, position = 0 } = (state.get() as StateBounds | undefined) ?? {};
@@ -129,9 +131,11 @@ export function unsummedReader(
     const workEnd = unsummed.work + workMax;
     const known = new Map<number, RefundedOrder>();
     const lookUp = (number: number): RefundedOrder => {
-      const found = stateFromColumns(present(oneOrder.get(number) as OrderStateColumns, `order ${number}`));
+      const found = orderStateFromColumns(
+        present(oneOrder.get(number) as OrderStateColumns, `order ${number}`),
+      );
       const current = { order: found.order, ...changesAsOf(withChanges(found), toPosition(position)) };
-      const refunds = new Map(summedRefunds(current).map((refund) => [refund.position, refund]));
+      const refunds = new Map(refundsForRevenue(current).map((refund) => [refund.position, refund]));
       // Charge at most half of `workMax` for the order's refunds. Otherwise an order with very many refunds would end
       // the step at once, and be read again for each of them.
       unsummed.work += Math.min(refunds.size - 1, workMax / 2);
@@ -155,7 +159,7 @@ export function unsummedReader(
         const found = known.get(number) ?? lookUp(number);
         known.set(number, found);
         sums.addRefund(found.state, present(found.refunds.get(row.position), `a refund of order ${number}`));
-        unsummed.work += revenueWork.lookUp + countParts(found.state.order.lines);
+        unsummed.work += revenueWorkLimits.lookUp + countParts(found.state.order.lines);
         mark[table] = row.position;
       }
     return true;

@@ -5,10 +5,10 @@
 import type Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
-import { personalRow } from "../../../market/changes/erased-rows.ts";
-import { eventsIn } from "../../../market/changes/event-changes.ts";
+import { personalRowOf } from "../../../market/changes/erased-rows.ts";
+import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
-import { customerHash, eventText, orderText } from "./search-tables.ts";
+import { customerHash, eventSearchText, orderSearchText } from "./search-tables.ts";
 
 /**
  * Erases customer texts from the search index. Both methods take the row as it is after the erasure, and ignore rows
@@ -37,12 +37,16 @@ export function searchEraser(database: Database.Database): SearchEraser {
       const { first, texts } = block;
       let start = 0;
       for (let number = first; number < erased.number; number++) start = texts.indexOf("\n", start) + 1;
-      texts.subarray(start, texts.indexOf("\n", start)).fill(" ").write(orderText(erased).toLowerCase());
+      texts
+        .subarray(start, texts.indexOf("\n", start))
+        .fill(" ")
+        .write(orderSearchText(erased).toLowerCase());
       updateBlock.run(texts, first);
     },
     journalRow(erased) {
-      for (const event of eventsIn([erased])) if (eventText(event) === "") blankEvent.run(event.position);
-      const others = erased.entries.flatMap((change) => personalRow(schema, change)?.customer ?? []);
+      for (const event of orderEventsIn([erased]))
+        if (eventSearchText(event) === "") blankEvent.run(event.position);
+      const others = erased.entries.flatMap((change) => personalRowOf(schema, change)?.customer ?? []);
       keepCustomers.run(erased.position, JSON.stringify(others.map(customerHash)));
     },
   };

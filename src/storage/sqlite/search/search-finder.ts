@@ -6,15 +6,15 @@ import type Database from "better-sqlite3";
 import type { OrderNumber } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import type { OrderFilter } from "../../store/port.ts";
-import { type FindOrders, inChunks, numbersPerChunk } from "../indexes/order-finder.ts";
+import { type FindOrders, iterateInChunks, numbersPerChunk } from "../indexes/order-finder.ts";
 import { type JournalColumns, journalFromColumns } from "../tables/columns.ts";
-import { rowsFrom, type StateBounds } from "../tables/tables.ts";
-import { customerHash, extentReader, oneLine } from "./search-tables.ts";
+import { readRowsFrom, type StateBounds } from "../tables/tables.ts";
+import { customerHash, indexExtentReader, toSingleLine } from "./search-tables.ts";
 
 /** How many blocks of the search index (rows of `order_texts`) one query reads. */
 const blocksPerRead = 8;
 
-interface Block {
+interface SearchBlock {
   readonly first: number;
   readonly next: number;
   readonly items: string;
@@ -26,28 +26,34 @@ interface Block {
  * Finds the numbers of the orders that may match, in consecutive index blocks that cover the orders from `first`
  * (inclusive) to `next` (exclusive).
  */
-type Scan = (blocks: readonly Block[], first: number, next: number) => readonly number[];
+type BlockScan = (blocks: readonly SearchBlock[], first: number, next: number) => readonly number[];
 
-const linesWhere = (first: number, lines: string, matches: (line: string) => boolean): readonly number[] =>
+const ordersWithMatchingLine = (
+  first: number,
+  lines: string,
+  matches: (line: string) => boolean,
+): readonly number[] =>
   lines.split("\n").flatMap((line, i) => (line !== "" && matches(line) ? first + i : []));
 
-function scanItems(ids: ReadonlySet<number>): Scan {
+function itemScanner(ids: ReadonlySet<number>): BlockScan {
   if (ids.size === 0) return () => [];
   const pattern = new RegExp(` (?:${[...ids].join("|")})\\b`);
   const matches = (lines: string): boolean => pattern.test(lines);
   return (blocks) =>
-    blocks.flatMap(({ first, items }) => (matches(items) ? linesWhere(first, items, matches) : []));
-}
-
-function scanTexts(text: string): Scan {
-  const part = oneLine(text);
-  return (blocks) =>
-    blocks.flatMap(({ first, texts }) =>
-      texts === null ? [] : linesWhere(first, texts, (line) => line.includes(part)),
+    blocks.flatMap(({ first, items }) =>
+      matches(items) ? ordersWithMatchingLine(first, items, matches) : [],
     );
 }
 
-function scanNumber(number: number): Scan {
+function textScanner(text: string): BlockScan {
+  const part = toSingleLine(text);
+  return (blocks) =>
+    blocks.flatMap(({ first, texts }) =>
+      texts === null ? [] : ordersWithMatchingLine(first, texts, (line) => line.includes(part)),
+    );
+}
+
+function orderNumberScanner(number: number): BlockScan {
   return (blocks) =>
     Number.isInteger(number) && blocks.some(({ first, next }) => number >= first && number < next)
       ? [number]
@@ -60,15 +66,15 @@ export interface SearchFinder {
 }
 
 export function searchFinder(database: Database.Database): SearchFinder {
-  const extent = extentReader(database);
+  const extent = indexExtentReader(database);
   const selectNumbers = database
     .prepare(
       `SELECT number FROM orders WHERE number > +? AND number < +? ORDER BY number DESC LIMIT ${numbersPerChunk}`,
     )
     .pluck();
-  const allOrders = inChunks<undefined>((_, ...range) => selectNumbers.all(...range) as OrderNumber[]);
+  const allOrders = iterateInChunks<undefined>((_, ...range) => selectNumbers.all(...range) as OrderNumber[]);
   // In long texts GLOB is much faster than `instr`.
-  const selectBlocks = database.prepare<{ pattern: string | null; below: number }, Block>(
+  const selectBlocks = database.prepare<{ pattern: string | null; below: number }, SearchBlock>(
     "SELECT first, next, items, " +
       "iif($pattern IS NOT NULL AND CAST(texts AS TEXT) GLOB $pattern, CAST(texts AS TEXT), NULL) AS texts " +
       `FROM order_texts WHERE first < +$below ORDER BY first DESC LIMIT ${blocksPerRead}`,
@@ -81,12 +87,12 @@ export function searchFinder(database: Database.Database): SearchFinder {
   const journalAfter = database.prepare("SELECT 1 FROM journal WHERE position > +? LIMIT 1");
 
   function* find(
-    scans: readonly Scan[],
+    scans: readonly BlockScan[],
     after: number,
     before: number,
     text?: string,
   ): Iterable<OrderNumber> {
-    const pattern = text === undefined ? null : `*${oneLine(text).replace(/[*?[]/g, "[$&]")}*`;
+    const pattern = text === undefined ? null : `*${toSingleLine(text).replace(/[*?[]/g, "[$&]")}*`;
     yield* allOrders(undefined, Math.max(after, extent().nextOrder - 1), before);
     for (let below = before; below > after + 1; ) {
       const blocks = selectBlocks.all({ pattern, below });
@@ -103,14 +109,14 @@ export function searchFinder(database: Database.Database): SearchFinder {
   }
 
   return {
-    ofUsedItem: (id, after, before) => find([scanItems(new Set([id]))], after, before),
+    ofUsedItem: (id, after, before) => find([itemScanner(new Set([id]))], after, before),
     ofSearch({ text, items }, after, before) {
       // While some journal rows are not indexed yet, their events could make any order match. So every order is a
       // candidate.
       if (journalAfter.get(extent().position) !== undefined) return allOrders(undefined, after, before);
-      const scanEvents: Scan = (_, first, next) => selectEvents.all(first, next, text) as number[];
+      const scanEvents: BlockScan = (_, first, next) => selectEvents.all(first, next, text) as number[];
       return find(
-        [scanTexts(text), scanEvents, scanItems(items), scanNumber(Number(text))],
+        [textScanner(text), scanEvents, itemScanner(items), orderNumberScanner(Number(text))],
         after,
         before,
         text,
@@ -126,7 +132,7 @@ export function searchFinder(database: Database.Database): SearchFinder {
 export function journalFinder(
   database: Database.Database,
 ): (customer: string, after: number, bounds: StateBounds) => Iterable<JournalRow> {
-  const extent = extentReader(database);
+  const extent = indexExtentReader(database);
   const selectPositions = database
     .prepare(
       "SELECT position FROM journal_customers WHERE position > +? AND position <= +? AND hash = +? ORDER BY position",
@@ -136,6 +142,6 @@ export function journalFinder(
   return function* (customer, after, bounds) {
     for (const position of selectPositions.all(after, bounds.position, customerHash(customer)))
       yield journalFromColumns(selectRow.get(position) as JournalColumns);
-    yield* rowsFrom(database, "journal", Math.max(after, extent().position), bounds);
+    yield* readRowsFrom(database, "journal", Math.max(after, extent().position), bounds);
   };
 }

@@ -3,25 +3,25 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, type TestContext, test } from "node:test";
 import Database from "better-sqlite3";
-import { goods, named, order, Shop, underKey } from "../../../app/fixture.test-support.ts";
+import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import type { Command } from "../../../app/schema.ts";
 import { itemId, logIndex, orderNumber, position, term } from "../../../lib/units.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
-import { findChanges, findOrders } from "../../store/all-pages.test-support.ts";
-import { copyAll } from "../../store/copying.test-support.ts";
+import { findAllChanges, findAllOrders } from "../../store/all-pages.test-support.ts";
+import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
 import type { OrderFilter, Store } from "../../store/port.ts";
-import { changeQueries } from "../change-queries.ts";
+import { prepareChangeQuery } from "../change-queries.ts";
 import { orderIndexWriter } from "../indexes/order-index-writer.ts";
-import { orderQueries } from "../order-queries.ts";
+import { prepareOrderQueries } from "../order-queries.ts";
 import { revenueWriter } from "../revenue/revenue-writer.ts";
 import { Scratch } from "../scratch.test-support.ts";
 import { EntryGroup } from "../tables/entry-group.ts";
-import { allTables } from "../tables/sql-schema.ts";
+import { allTablesSql } from "../tables/sql-schema.ts";
 import { groupWriter } from "../write-group.ts";
 import { searchFinder } from "./search-finder.ts";
-import { extentReader } from "./search-tables.ts";
+import { indexExtentReader } from "./search-tables.ts";
 import { searchWriter } from "./search-writer.ts";
 
 const scratch = new Scratch();
@@ -30,33 +30,41 @@ afterEach(() => scratch.end());
 
 const shop = new Shop();
 const entries: RowChanges[] = [];
-let keys = 0;
-const id = () => underKey(++keys);
+let keyCount = 0;
+const nextRequestId = () => idempotencyKeyId(++keyCount);
 /** Applies the commands as one log entry, and returns the number of entries so far. */
-const run = (...commands: readonly Command[]): number => entries.push(shop.run(commands).rows);
+const applyEntry = (...commands: readonly Command[]): number => entries.push(shop.run(commands).rows);
 
 /**
  * Places `count` orders, and returns the number of log entries so far. Every 25th order comes from a hold, has events,
  * and has the customer's name in every text.
  */
-function sell(count: number): number {
+function placeOrders(count: number): number {
   for (let i = 0; i < count / 25; i++) {
     const customer = i % 3 === 0 ? "Annika" : "Bob";
-    const hold = [keys, 0, 0, 1] as const;
+    const hold = [keyCount, 0, 0, 1] as const;
     const address = (street: string) => [{ key: "address", value: `${customer}\n${street} ${i}` }];
     const texts = { customer, reference: `cart ${customer}`, metadata: address("İlk Sokak") };
     const limits = { ticks: 9, ticksMax: 9, unitsMax: 9 };
-    run(
-      ...Array.from({ length: 24 }, () => order(id(), "buy", named("Ticket", 1))),
-      { kind: "hold", id: id(), shape: "single", lines: [named("Set", 1)], hold, ...limits, ...texts },
-      { kind: "confirm-hold", id: id(), hold, reference: `[paid*] ${customer}` },
+    applyEntry(
+      ...Array.from({ length: 24 }, () => order(nextRequestId(), "buy", named("Ticket", 1))),
+      {
+        kind: "hold",
+        id: nextRequestId(),
+        shape: "single",
+        lines: [named("Set", 1)],
+        hold,
+        ...limits,
+        ...texts,
+      },
+      { kind: "confirm-hold", id: nextRequestId(), hold, reference: `[paid*] ${customer}` },
     );
     const target = { order: orderNumber(shop.market.nextOrder - 1), by: { note: `ask ${customer}` } };
-    run(
-      { kind: "refund", id: id(), ...target, refundMinor: 1, reference: `back to ${customer}` },
+    applyEntry(
+      { kind: "refund", id: nextRequestId(), ...target, refundMinor: 1, reference: `back to ${customer}` },
       i % 2 === 0
-        ? { kind: "annotate-order", id: id(), ...target, metadata: address("ΟΔΟΣ") }
-        : { kind: "fulfill", id: id(), ...target, tracking: `DHL_${i} ${customer}` },
+        ? { kind: "annotate-order", id: nextRequestId(), ...target, metadata: address("ΟΔΟΣ") }
+        : { kind: "fulfill", id: nextRequestId(), ...target, tracking: `DHL_${i} ${customer}` },
     );
   }
   return entries.length;
@@ -67,55 +75,59 @@ const items = [
   { name: "Ticket", priceMinor: 5, quantity: 9_000 },
   { name: "Set", priceMinor: 5, quantity: 9_000 },
 ];
-run({ kind: "found", rules: integritySince, definition: { ...goods, items } });
-run({
+applyEntry({ kind: "found", rules: integritySince, definition: { ...goods, items } });
+applyEntry({
   kind: "edit-item",
-  id: id(),
+  id: nextRequestId(),
   item: { kind: "id", id: itemId(3) },
   uses: [{ item: { kind: "id", id: itemId(1) }, units: 1 }],
 });
-const underOldRules = sell(2_100);
-const adopted = run({ kind: "adopt-rules", version: correctionsSince });
-run({ kind: "skip-orders", next: orderNumber(3_000) });
-const sold = sell(400);
-const namesHer = (row: object): boolean => JSON.stringify(row).includes("Annika");
-const erased = run({
+const entriesUnderOldRules = placeOrders(2_100);
+const entriesThroughAdoption = applyEntry({ kind: "adopt-rules", version: correctionsSince });
+applyEntry({ kind: "skip-orders", next: orderNumber(3_000) });
+const entriesThroughSales = placeOrders(400);
+const mentionsAnnika = (row: object): boolean => JSON.stringify(row).includes("Annika");
+const entriesThroughErasure = applyEntry({
   kind: "forget-customer",
   customer: "Annika",
-  orders: entries.flatMap(({ orders }) => orders.filter(namesHer).map(({ number }) => number)),
-  changes: shop.journal.filter(namesHer).map((row) => row.position),
+  orders: entries.flatMap(({ orders }) => orders.filter(mentionsAnnika).map(({ number }) => number)),
+  changes: shop.journal.filter(mentionsAnnika).map((row) => row.position),
 });
-const end = run(...Array.from({ length: 300 }, () => order(id(), "buy", named("Ticket", 1))));
+const totalEntries = applyEntry(
+  ...Array.from({ length: 300 }, () => order(nextRequestId(), "buy", named("Ticket", 1))),
+);
 
-function append<S extends Pick<Store, "append">>(store: S, from: number, to: number): S {
+function appendEntries<S extends Pick<Store, "append">>(store: S, from: number, to: number): S {
   for (const [i, rows] of entries.slice(from, to).entries())
     store.append(logIndex(from + i + 1), term(1), rows);
   return store;
 }
 
-const search = (text: string, ...ids: number[]) => ({
+const searchFilter = (text: string, ...ids: number[]) => ({
   search: { text: text.toLowerCase(), items: new Set(ids) },
 });
 const filters: readonly Omit<OrderFilter, "limit">[] = [
-  ...["annika", "bob\nİlk", "ΟΔΟΣ 1", "l_1", "[paid*] b", "set", "300", "2500"].map((text) => search(text)),
-  search("a sku", 3),
-  { ...search("sokak"), asOf: position(700), after: orderNumber(24), before: orderNumber(599) },
-  { ...search("bob"), fulfillment: ["fulfilled"] },
+  ...["annika", "bob\nİlk", "ΟΔΟΣ 1", "l_1", "[paid*] b", "set", "300", "2500"].map((text) =>
+    searchFilter(text),
+  ),
+  searchFilter("a sku", 3),
+  { ...searchFilter("sokak"), asOf: position(700), after: orderNumber(24), before: orderNumber(599) },
+  { ...searchFilter("bob"), fulfillment: ["fulfilled"] },
   { uses: 1 },
 ];
 
 /** Compares the store's results with those of the memory store, which examines every row. */
-async function assertLikeModel(
+async function assertMatchesMemoryStore(
   store: Pick<Store, "orders" | "changes">,
   count: number,
   chosen = filters,
 ): Promise<void> {
-  const model = append(openMemoryStore(), 0, count);
+  const model = appendEntries(openMemoryStore(), 0, count);
   for (const conditions of chosen) {
     const filter = { ...conditions, limit: 1_000 };
     assert.deepEqual(
-      await findOrders(store, filter),
-      await findOrders(model, filter),
+      await findAllOrders(store, filter),
+      await findAllOrders(model, filter),
       JSON.stringify(filter),
     );
   }
@@ -124,16 +136,16 @@ async function assertLikeModel(
     through: entries[count - 1]?.counters.position ?? assert.fail(),
     limit: 99,
   };
-  assert.deepEqual(await findChanges(store, filter), await findChanges(model, filter));
+  assert.deepEqual(await findAllChanges(store, filter), await findAllChanges(model, filter));
 }
 
 /** Opens an in-memory database without worker threads. Its search index catches up only when the test calls `step`. */
 function openDatabase(t: TestContext) {
-  const database = new Database(":memory:").exec(allTables);
+  const database = new Database(":memory:").exec(allTablesSql);
   database.exec("INSERT INTO market VALUES (1, '', 1, NULL)");
   t.after(() => database.close());
-  const { byFilter, byNumber } = orderQueries(database);
-  const changes = changeQueries(database, byNumber);
+  const { byFilter, byNumber } = prepareOrderQueries(database);
+  const changes = prepareChangeQuery(database, byNumber);
   const store: Pick<Store, "orders" | "changes"> = {
     orders: async (filter) => byFilter(filter),
     changes: async (filter) => changes(filter),
@@ -141,7 +153,7 @@ function openDatabase(t: TestContext) {
   /** Writes these log entries to the database. Each call creates new writers, as a restart would. */
   const write = (from: number, to: number) => {
     const [group, index] = [new EntryGroup(), searchWriter(database)];
-    append({ append: (...entry: Parameters<Store["append"]>) => group.add(...entry) }, from, to);
+    appendEntries({ append: (...entry: Parameters<Store["append"]>) => group.add(...entry) }, from, to);
     groupWriter(database, orderIndexWriter(database), revenueWriter(database), index)(group.seal());
     return index;
   };
@@ -150,23 +162,23 @@ function openDatabase(t: TestContext) {
 
 test("order searches return the same results before, during and after the search index catches up with earlier orders", async (t) => {
   const { database, store, write } = openDatabase(t);
-  write(0, underOldRules).step();
-  assert.deepEqual(extentReader(database)(), { nextOrder: 0, position: 0 });
-  const index = write(underOldRules, adopted);
-  await assertLikeModel(store, adopted, [search("l_1")]);
+  write(0, entriesUnderOldRules).step();
+  assert.deepEqual(indexExtentReader(database)(), { nextOrder: 0, position: 0 });
+  const index = write(entriesUnderOldRules, entriesThroughAdoption);
+  await assertMatchesMemoryStore(store, entriesThroughAdoption, [searchFilter("l_1")]);
   index.step();
   assert.ok(index.isBehind);
-  await assertLikeModel(store, adopted, [search("l_1"), { uses: 1 }]);
-  write(adopted, sold);
-  await assertLikeModel(store, sold);
-  write(sold, end);
-  await assertLikeModel(store, end);
+  await assertMatchesMemoryStore(store, entriesThroughAdoption, [searchFilter("l_1"), { uses: 1 }]);
+  write(entriesThroughAdoption, entriesThroughSales);
+  await assertMatchesMemoryStore(store, entriesThroughSales);
+  write(entriesThroughSales, totalEntries);
+  await assertMatchesMemoryStore(store, totalEntries);
   const { ofSearch, ofUsedItem } = searchFinder(database);
   assert.ok(
-    [...ofSearch(search("annika").search, -1, 3_400)].length <= 2,
+    [...ofSearch(searchFilter("annika").search, -1, 3_400)].length <= 2,
     "the index proposes one order for each read",
   );
-  assert.equal((await findOrders(store, { uses: 1, limit: 1_000 })).length, 100);
+  assert.equal((await findAllOrders(store, { uses: 1, limit: 1_000 })).length, 100);
   assert.ok([...ofUsedItem(1, -1, 3_400)].length <= 102);
 });
 
@@ -177,15 +189,23 @@ for (const source of ["the log", "a copy"]) {
       readdirSync(scratch.dir)
         .map((name) => readFileSync(join(scratch.dir, name), "latin1"))
         .join();
-    await append(store, 0, adopted).flush();
-    await append(store, adopted, adopted + 1).flush();
-    await append(store, adopted + 1, sold - 1).flush();
+    await appendEntries(store, 0, entriesThroughAdoption).flush();
+    await appendEntries(store, entriesThroughAdoption, entriesThroughAdoption + 1).flush();
+    await appendEntries(store, entriesThroughAdoption + 1, entriesThroughSales - 1).flush();
     // The last tracking text is still in the write buffer.
-    await assertLikeModel(append(store, sold - 1, sold), sold, [search("dhl_15")]);
+    await assertMatchesMemoryStore(
+      appendEntries(store, entriesThroughSales - 1, entriesThroughSales),
+      entriesThroughSales,
+      [searchFilter("dhl_15")],
+    );
     assert.ok(bytes().includes("cart annika"));
-    if (source === "the log") append(store, sold, erased);
-    else await copyAll(await append(openMemoryStore(), 0, erased).openSnapshot(), await store.beginCopy());
-    await assertLikeModel(append(store, erased, end), end);
+    if (source === "the log") appendEntries(store, entriesThroughSales, entriesThroughErasure);
+    else
+      await copyWholeSnapshot(
+        await appendEntries(openMemoryStore(), 0, entriesThroughErasure).openSnapshot(),
+        await store.beginCopy(),
+      );
+    await assertMatchesMemoryStore(appendEntries(store, entriesThroughErasure, totalEntries), totalEntries);
     assert.deepEqual(bytes().match(/.{0,30}annika/gi), null);
   });
 }
@@ -196,8 +216,8 @@ test("a search for a customer's changes needs only one page to cross each huge r
   const hold = { kind: "hold", shape: "single", lines, ticks: 9, ticksMax: 9, unitsMax: 9 } as const;
   const commands: Command[] = [
     { kind: "found", rules: correctionsSince, definition: { ...goods, items } },
-    { ...order(id(), "buy", ...lines), customer: "Bob" } as Command,
-    { ...hold, id: id(), hold: [1, 0, 0, 1], customer: "Bob" },
+    { ...order(nextRequestId(), "buy", ...lines), customer: "Bob" } as Command,
+    { ...hold, id: nextRequestId(), hold: [1, 0, 0, 1], customer: "Bob" },
     { kind: "open-session" },
   ];
   const store = await scratch.open();
@@ -211,7 +231,7 @@ test("a search for a customer's changes needs only one page to cross each huge r
     assert.ok(++pages <= commands.length, "too many pages");
     return store.changes(filter);
   };
-  const found = await findChanges(
+  const found = await findAllChanges(
     { changes },
     { customer: "Bob", through: restored.market.position, limit: 99 },
   );

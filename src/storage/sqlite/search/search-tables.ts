@@ -20,7 +20,7 @@ import type { Metadata } from "../../../market/values/metadata.ts";
 import { hashOfText } from "../indexes/order-runs.ts";
 
 /** Replaces line breaks and NUL characters with spaces. SQLite would stop comparing a text at a NUL. */
-export const oneLine = (text: string): string => text.replace(/[\n\0]/g, " ");
+export const toSingleLine = (text: string): string => text.replace(/[\n\0]/g, " ");
 
 function metadataText(metadata: Metadata = []): string {
   let text = "";
@@ -29,19 +29,19 @@ function metadataText(metadata: Metadata = []): string {
 }
 
 /** An order's searchable texts as one line of the column `order_texts.texts`, before conversion to lower case. */
-export function orderText({ customer, reference, details, lines }: OrderRow): string {
+export function orderSearchText({ customer, reference, details, lines }: OrderRow): string {
   let text = customer ?? "";
   if (reference !== undefined) text += `\t${reference}`;
   if (details !== undefined) text += `\t${details.holdReference ?? ""}${metadataText(details.metadata)}`;
   for (const { name } of lines) text += `\t${name}`;
-  return oneLine(text);
+  return toSingleLine(text);
 }
 
 /**
  * An order's line in the column `order_texts.items`: the ids of the ordered items and of the components of bundles,
  * each preceded by a space.
  */
-export function orderItems({ lines }: OrderRow): string {
+export function orderItemIdsText({ lines }: OrderRow): string {
   let ids = "";
   for (const { id, uses } of lines) {
     ids += ` ${id}`;
@@ -51,7 +51,7 @@ export function orderItems({ lines }: OrderRow): string {
 }
 
 /** An order event's searchable text, for the table `event_texts`. An event whose text is empty gets no row there. */
-export function eventText(event: OrderEvent): string {
+export function eventSearchText(event: OrderEvent): string {
   const { tracking = "", metadata } = "texts" in event ? event.texts : {};
   return (tracking + metadataText(metadata)).toLowerCase();
 }
@@ -65,7 +65,7 @@ export interface IndexExtent {
   readonly position: number;
 }
 
-export function extentReader(database: Database.Database): () => IndexExtent {
+export function indexExtentReader(database: Database.Database): () => IndexExtent {
   const select = database.prepare(
     "SELECT ifnull((SELECT next FROM order_texts ORDER BY first DESC LIMIT 1), 0) AS nextOrder, " +
       "ifnull((SELECT position FROM search_mark), 0) AS position",

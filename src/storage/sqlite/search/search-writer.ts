@@ -6,14 +6,20 @@
 import Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
-import { erasuresIn, personalRow } from "../../../market/changes/erased-rows.ts";
-import { eventsIn } from "../../../market/changes/event-changes.ts";
+import { erasuresIn, personalRowOf } from "../../../market/changes/erased-rows.ts";
+import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { correctionsSince } from "../../../market/versions.ts";
-import { readFailure } from "../file/file-failure.ts";
+import { toReadFailure } from "../file/file-failure.ts";
 import { bulkInsert, type RowWriter } from "../tables/bulk-insert.ts";
-import { rowsFrom, type StateBounds } from "../tables/tables.ts";
-import { customerHash, eventText, extentReader, orderItems, orderText } from "./search-tables.ts";
+import { readRowsFrom, type StateBounds } from "../tables/tables.ts";
+import {
+  customerHash,
+  eventSearchText,
+  indexExtentReader,
+  orderItemIdsText,
+  orderSearchText,
+} from "./search-tables.ts";
 
 /** A block of the search index is written when it reaches either of these limits. */
 const blockLimits = { orders: 256, characters: 64 * 1024 } as const;
@@ -45,8 +51,8 @@ export function searchWriter(database: Database.Database): SearchWriter {
   const stateToIndex = database.prepare<[], StateBounds>(
     `SELECT next_order AS nextOrder, position FROM state, rules WHERE version >= ${correctionsSince}`,
   );
-  const extent = extentReader(database);
-  const blocks = blockWriter(database, extent().nextOrder);
+  const extent = indexExtentReader(database);
+  const blocks = searchBlockWriter(database, extent().nextOrder);
   const indexJournal = journalIndexer(database);
   let isCurrent = false;
 
@@ -54,13 +60,13 @@ export function searchWriter(database: Database.Database): SearchWriter {
   function catchUp(state: StateBounds): boolean {
     let work = 0;
     const rows: JournalRow[] = [];
-    for (const row of rowsFrom(database, "journal", extent().position, state)) {
+    for (const row of readRowsFrom(database, "journal", extent().position, state)) {
       rows.push(row);
       work += row.entries.length;
       if (work >= workPerStep) break;
     }
     indexJournal(rows);
-    for (const order of rowsFrom(database, "orders", blocks.next(), state)) {
+    for (const order of readRowsFrom(database, "orders", blocks.next(), state)) {
       if (work >= workPerStep) break;
       blocks.add(order);
       work += order.lines.length;
@@ -84,7 +90,7 @@ export function searchWriter(database: Database.Database): SearchWriter {
         if (state !== undefined) isCurrent = catchUp(state);
       } catch (error) {
         // Pass SQLite's own errors on unchanged, because they may mean that the disk is full.
-        throw error instanceof Database.SqliteError ? error : readFailure(database.name, error, false);
+        throw error instanceof Database.SqliteError ? error : toReadFailure(database.name, error, false);
       }
     },
     get isBehind() {
@@ -93,7 +99,10 @@ export function searchWriter(database: Database.Database): SearchWriter {
   };
 }
 
-function blockWriter(database: Database.Database, from: number): RowWriter<OrderRow> & { next(): number } {
+function searchBlockWriter(
+  database: Database.Database,
+  from: number,
+): RowWriter<OrderRow> & { next(): number } {
   const insert = database.prepare("INSERT INTO order_texts VALUES (?, ?, ?, ?)");
   let [first, next, items, texts] = [from, from, "", ""];
   function end(): void {
@@ -108,8 +117,8 @@ function blockWriter(database: Database.Database, from: number): RowWriter<Order
         first = order.number;
       }
       next = order.number + 1;
-      items += `${orderItems(order)}\n`;
-      texts += `${orderText(order)}\n`;
+      items += `${orderItemIdsText(order)}\n`;
+      texts += `${orderSearchText(order)}\n`;
       if (next - first >= blockLimits.orders || items.length + texts.length >= blockLimits.characters) end();
     },
     end,
@@ -127,12 +136,12 @@ function journalIndexer(database: Database.Database): (rows: readonly JournalRow
     if (last === undefined) return;
     for (const { position, entries } of rows) {
       for (const change of entries) {
-        const customer = personalRow(schema, change)?.customer;
+        const customer = personalRowOf(schema, change)?.customer;
         if (customer !== undefined) customers.add([position, customerHash(customer)]);
       }
     }
-    for (const event of eventsIn(rows)) {
-      const text = eventText(event);
+    for (const event of orderEventsIn(rows)) {
+      const text = eventSearchText(event);
       if (text !== "") texts.add([event.position, text]);
     }
     customers.end();

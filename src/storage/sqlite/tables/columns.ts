@@ -50,7 +50,7 @@ export function checkedInteger(value: number): number {
 }
 
 /** The join to put after `orders` or `order_states` in a query that selects `OrderColumns`. */
-export const joinDetails = "LEFT JOIN order_details USING (number)";
+export const joinOrderDetailsSql = "LEFT JOIN order_details USING (number)";
 
 export interface OrderColumns {
   readonly number: number;
@@ -86,7 +86,7 @@ export interface OrderStateColumns extends OrderColumns {
   readonly cancelled_at: number | null;
 }
 
-export function stateFromColumns(row: OrderStateColumns): OrderState {
+export function orderStateFromColumns(row: OrderStateColumns): OrderState {
   const order = orderFromColumns(row);
   const { cancelled_position, cancelled_at } = row;
   if (cancelled_position === null || cancelled_at === null) return { order, cancellation: undefined };
@@ -105,7 +105,7 @@ export function cancellationFromColumns(row: CancellationColumns): CancellationR
 }
 
 /** The FROM clause of a query that selects `ReturnColumns`. */
-export const returnsWithDetails = "returns LEFT JOIN return_details USING (position)";
+export const returnsWithDetailsSql = "returns LEFT JOIN return_details USING (position)";
 
 export interface ReturnColumns {
   readonly position: number;

@@ -5,26 +5,26 @@ import fc from "fast-check";
 import { bytes, flag, list, optional, record, signed, string, varint } from "../../../lib/codec.ts";
 import {
   cell,
-  cells,
-  edits,
+  cellsTable,
   expectedRows,
   sampleTables,
+  someEdits,
 } from "../../../market/tables/sample-tables.test-support.ts";
 import { type Table, type TableDescription, table } from "../../../market/tables/table.ts";
 import { hash } from "../../../market/values/field-codecs.ts";
-import { createSql, readTable, tableWriter } from "./described-tables.ts";
+import { createTableSql, readTable, tableWriter } from "./described-tables.ts";
 
-function open(t: TestContext, described: Table): Database.Database {
+function openWithTable(t: TestContext, described: Table): Database.Database {
   const database = new Database(":memory:");
   t.after(() => database.close());
-  return database.exec(createSql(described));
+  return database.exec(createTableSql(described));
 }
 
-const stored = (database: Database.Database, described: Table): unknown[] => [
+const readAllRows = (database: Database.Database, described: Table): unknown[] => [
   ...readTable(database, described),
 ];
 
-const columnsIn = (database: Database.Database, name: string): unknown[] =>
+const describeColumns = (database: Database.Database, name: string): unknown[] =>
   database
     .prepare(
       `SELECT concat_ws(' ', name, type, iif("notnull" OR pk, 'required', NULL)) FROM pragma_table_info(?)`,
@@ -32,12 +32,15 @@ const columnsIn = (database: Database.Database, name: string): unknown[] =>
     .pluck()
     .all(name);
 
-const notesWith = (row: TableDescription<unknown, undefined>["row"], more: Partial<Table> = {}): Table => ({
+const notesTableWith = (
+  row: TableDescription<unknown, undefined>["row"],
+  more: Partial<Table> = {},
+): Table => ({
   ...table({ name: "notes", since: 1, code: 200, key: ["id"], row }),
   ...more,
 });
 
-const everything = notesWith(
+const tableWithAllTypes = notesTableWith(
   record("a note", {
     id: string,
     deltaMinor: signed(1),
@@ -49,7 +52,7 @@ const everything = notesWith(
     end: optional(8, record("an end", { at: varint(), by: optional(1, string) })),
   }),
 );
-const plain = {
+const minimalNote = {
   id: "",
   deltaMinor: 0,
   isOpen: false,
@@ -59,7 +62,7 @@ const plain = {
 };
 
 test("each field of a declared table becomes a snake_case column, which is nullable only if the field is optional", (t) => {
-  assert.deepEqual(columnsIn(open(t, everything), "notes"), [
+  assert.deepEqual(describeColumns(openWithTable(t, tableWithAllTypes), "notes"), [
     ...[
       "id TEXT required",
       "delta_minor INTEGER required",
@@ -71,61 +74,61 @@ test("each field of a declared table becomes a snake_case column, which is nulla
 });
 
 test("a declared table returns values of every type as they were written, and absent fields stay absent", (t) => {
-  const database = open(t, everything);
+  const database = openWithTable(t, tableWithAllTypes);
   const rows = [
-    plain,
-    { ...plain, id: "0", order: 0, end: { at: 0 } },
+    minimalNote,
+    { ...minimalNote, id: "0", order: 0, end: { at: 0 } },
     {
       ...{ id: "é'😀", deltaMinor: Number.MIN_SAFE_INTEGER, isOpen: true, secret: [1, 2, 3, 0xffff_ffff] },
       ...{ data: Uint8Array.of(0, 255), tags: ['"'], order: Number.MAX_SAFE_INTEGER, end: { at: 1, by: "" } },
     },
   ];
-  tableWriter(database, everything).put(rows.toReversed());
-  assert.deepEqual(stored(database, everything), rows);
+  tableWriter(database, tableWithAllTypes).put(rows.toReversed());
+  assert.deepEqual(readAllRows(database, tableWithAllTypes), rows);
 });
 
 test("a nested record whose fields are all absent is still present after being written and read back", (t) => {
   const limits = record("limits", { low: optional(1, varint()) });
-  const notes = notesWith(record("a note", { id: varint(), limits, earlier: optional(1, limits) }));
+  const notes = notesTableWith(record("a note", { id: varint(), limits, earlier: optional(1, limits) }));
   const rows = [
     { id: 1, limits: {} },
     { id: 2, limits: { low: 0 }, earlier: {} },
   ];
-  const database = open(t, notes);
+  const database = openWithTable(t, notes);
   tableWriter(database, notes).put(rows);
-  assert.deepEqual(stored(database, notes), rows);
+  assert.deepEqual(readAllRows(database, notes), rows);
 });
 
 test("reading a declared table throws if an integer column exceeds JavaScript's safe integers", (t) => {
-  const database = open(t, cells).exec(`INSERT INTO cells VALUES (1, 'a', ${2n ** 60n})`);
-  assert.throws(() => stored(database, cells), /not an integer/);
+  const database = openWithTable(t, cellsTable).exec(`INSERT INTO cells VALUES (1, 'a', ${2n ** 60n})`);
+  assert.throws(() => readAllRows(database, cellsTable), /not an integer/);
 });
 
 for (const sample of sampleTables) {
   test(`after random inserts and removals, the table ${sample.name} returns the expected rows in ascending order of key`, (t) => {
-    const database = open(t, sample);
+    const database = openWithTable(t, sample);
     const writer = tableWriter(database, sample);
     fc.assert(
-      fc.property(edits(sample), (made) => {
+      fc.property(someEdits(sample), (made) => {
         writer.clear();
         for (const edit of made) "put" in edit ? writer.put([edit.put]) : writer.remove(edit.remove);
-        assert.deepEqual(stored(database, sample), expectedRows(sample, made));
+        assert.deepEqual(readAllRows(database, sample), expectedRows(sample, made));
       }),
     );
   });
 }
 
 test("a table declaration's `columns` option sets the names and the order of its SQL columns", (t) => {
-  const named = { ...cells, columns: { amount: "value", y: "line", x: "column" } };
-  const database = open(t, named);
+  const named = { ...cellsTable, columns: { amount: "value", y: "line", x: "column" } };
+  const database = openWithTable(t, named);
   tableWriter(database, named).put([cell(1, "a", 2)]);
   assert.deepEqual(database.prepare("SELECT * FROM cells").raw().all(), [[2, 1, "a"]]);
   assert.deepEqual(database.prepare("SELECT amount, y, x FROM cells").raw().all(), [[2, 1, "a"]]);
-  assert.deepEqual(stored(database, named), [cell(1, "a", 2)]);
+  assert.deepEqual(readAllRows(database, named), [cell(1, "a", 2)]);
 });
 
-const released = notesWith(record("a note", { id: varint(), text: string }));
-const extended = notesWith(
+const releasedNotesTable = notesTableWith(record("a note", { id: varint(), text: string }));
+const extendedNotesTable = notesTableWith(
   record("a note", {
     id: varint(),
     text: string,
@@ -136,24 +139,27 @@ const extended = notesWith(
 );
 
 test("a field added in a later version is stored in a side table, leaving the existing table and its rows unchanged", (t) => {
-  const database = open(t, released);
-  const before = columnsIn(database, "notes");
+  const database = openWithTable(t, releasedNotesTable);
+  const before = describeColumns(database, "notes");
   const [old, signedNote] = [
     { id: 1, text: "old" },
     { id: 2, text: "new", author: "Ann", place: { page: 0 } },
   ];
-  tableWriter(database, released).put([old]);
-  database.exec(createSql(extended));
-  tableWriter(database, extended).put([signedNote]);
-  assert.deepEqual(stored(database, extended), [old, signedNote]);
-  assert.deepEqual(columnsIn(database, "notes"), before);
-  assert.deepEqual(columnsIn(open(t, extended), "notes"), before);
-  assert.deepEqual(columnsIn(database, "note_authors"), ["note INTEGER required", "author TEXT required"]);
+  tableWriter(database, releasedNotesTable).put([old]);
+  database.exec(createTableSql(extendedNotesTable));
+  tableWriter(database, extendedNotesTable).put([signedNote]);
+  assert.deepEqual(readAllRows(database, extendedNotesTable), [old, signedNote]);
+  assert.deepEqual(describeColumns(database, "notes"), before);
+  assert.deepEqual(describeColumns(openWithTable(t, extendedNotesTable), "notes"), before);
+  assert.deepEqual(describeColumns(database, "note_authors"), [
+    "note INTEGER required",
+    "author TEXT required",
+  ]);
 });
 
 test("a field's row in its side table is deleted when the field becomes absent, or its main row is removed or cleared", (t) => {
-  const database = open(t, extended);
-  const writer = tableWriter(database, extended);
+  const database = openWithTable(t, extendedNotesTable);
+  const writer = tableWriter(database, extendedNotesTable);
   const authored = (): unknown[] => database.prepare("SELECT note FROM note_authors").pluck().all();
   writer.put([1, 2, 3].map((id) => ({ id, text: "", author: "Ann" })));
   writer.put([{ id: 1, text: "" }]);
@@ -161,47 +167,55 @@ test("a field's row in its side table is deleted when the field becomes absent, 
   writer.remove([2]);
   assert.deepEqual(authored(), [3]);
   writer.clear();
-  assert.deepEqual([authored(), stored(database, extended)], [[], []]);
+  assert.deepEqual([authored(), readAllRows(database, extendedNotesTable)], [[], []]);
 });
 
 test("fields in side tables are written correctly for more rows than fit into one INSERT statement", (t) => {
-  const database = open(t, extended);
-  const writer = tableWriter(database, extended);
+  const database = openWithTable(t, extendedNotesTable);
+  const writer = tableWriter(database, extendedNotesTable);
   for (const every of [2, 3]) {
     const rows = Array.from({ length: 170 }, (_, id) => {
       return { id, text: "", ...(id % every === 0 && { author: `${every}` }) };
     });
     writer.put(rows);
-    assert.deepEqual(stored(database, extended), rows);
+    assert.deepEqual(readAllRows(database, extendedNotesTable), rows);
   }
 });
 
-const side = ["others", "id", "other"] as const;
-const mistakes: readonly (readonly [what: string, described: Table, message: RegExp])[] = [
-  ["a row type that is not a record", notesWith(string), /a record as the row of notes/],
-  ["a primary key that is not one of its fields", { ...cells, key: ["id"] }, /the key of cells/],
-  ["a column without a field", { ...released, columns: { id: "id", text: "txet" } }, /field txet of notes/],
-  ["a field without a column", { ...released, columns: { id: "id" } }, /has no column/],
+const sideTableSpec = ["others", "id", "other"] as const;
+const invalidDeclarations: readonly (readonly [what: string, described: Table, message: RegExp])[] = [
+  ["a row type that is not a record", notesTableWith(string), /a record as the row of notes/],
+  ["a primary key that is not one of its fields", { ...cellsTable, key: ["id"] }, /the key of cells/],
+  [
+    "a column without a field",
+    { ...releasedNotesTable, columns: { id: "id", text: "txet" } },
+    /field txet of notes/,
+  ],
+  ["a field without a column", { ...releasedNotesTable, columns: { id: "id" } }, /has no column/],
   [
     "one field mapped to two columns, and another to none",
-    { ...released, columns: { id: "id", text: "id" } },
+    { ...releasedNotesTable, columns: { id: "id", text: "id" } },
     /has no column/,
   ],
   [
     "a side table for a field that does not exist",
-    { ...extended, later: { auhtor: side } },
+    { ...extendedNotesTable, later: { auhtor: sideTableSpec } },
     /auhtor .* optional/,
   ],
-  ["a side table for a required field", { ...released, later: { text: side } }, /text .* optional/],
+  [
+    "a side table for a required field",
+    { ...releasedNotesTable, later: { text: sideTableSpec } },
+    /text .* optional/,
+  ],
   [
     "a side table and a two-column primary key",
-    { ...extended, key: ["id", "text"] },
+    { ...extendedNotesTable, key: ["id", "text"] },
     /key must have one part/,
   ],
 ];
 
-for (const [what, described, message] of mistakes) {
+for (const [what, described, message] of invalidDeclarations) {
   test(`generating SQL throws for a table declaration with ${what}`, () => {
-    assert.throws(() => createSql(described), message);
+    assert.throws(() => createTableSql(described), message);
   });
 }

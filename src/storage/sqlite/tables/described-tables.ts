@@ -17,11 +17,11 @@ interface Column {
   readonly name: string;
   /** The path to the field: the names of its enclosing records, then its own name. */
   readonly path: readonly string[];
-  readonly format: Format;
+  readonly format: ColumnFormat;
   readonly isRequired: boolean;
 }
 
-interface Format {
+interface ColumnFormat {
   readonly sql: "INTEGER" | "TEXT" | "BLOB";
   write(value: never): SqlValue;
   read(value: never): unknown;
@@ -29,7 +29,7 @@ interface Format {
 
 const identity = <T>(value: T): T => value;
 
-const formats: Readonly<Record<NonNullable<Codec<unknown>["type"]> | "json", Format>> = {
+const columnFormats: Readonly<Record<NonNullable<Codec<unknown>["type"]> | "json", ColumnFormat>> = {
   integer: { sql: "INTEGER", write: identity, read: checkedInteger },
   text: { sql: "TEXT", write: identity, read: identity },
   boolean: { sql: "INTEGER", write: Number, read: (value: number) => value === 1 },
@@ -39,34 +39,34 @@ const formats: Readonly<Record<NonNullable<Codec<unknown>["type"]> | "json", For
 };
 
 /** A field that was added after its table was released. It is stored in a side table, together with its row's key. */
-interface LaterColumn extends Column {
+interface SideTableColumn extends Column {
   readonly table: string;
   readonly key: string;
 }
 
-interface Layout {
+interface TableLayout {
   readonly columns: readonly Column[];
-  readonly later: readonly LaterColumn[];
+  readonly later: readonly SideTableColumn[];
   /** The names of the columns of the primary key. */
   readonly key: readonly string[];
 }
 
-function columnsOf(fields: AnyFields, parent: readonly string[]): Column[] {
+function deriveColumns(fields: AnyFields, parent: readonly string[]): Column[] {
   return Object.entries(fields).flatMap(([field, codec]) => {
     const [path, isRequired] = [[...parent, field], codec.isOptional !== true];
-    const nested = columnsOf(codec.fields ?? {}, path);
+    const nested = deriveColumns(codec.fields ?? {}, path);
     // Flatten a nested record into columns only if one of them is required. Otherwise store it as JSON, because
     // all-null columns could not distinguish an empty record from an absent one.
     if (nested.some((column) => column.isRequired))
       return nested.map((column) => ({ ...column, isRequired: isRequired && column.isRequired }));
     const name = path.join("_").replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
-    return [{ name, path, format: formats[codec.type ?? "json"], isRequired }];
+    return [{ name, path, format: columnFormats[codec.type ?? "json"], isRequired }];
   });
 }
 
-function layoutOf({ name: table, row, key, columns: named, later = {} }: Table): Layout {
+function deriveLayout({ name: table, row, key, columns: named, later = {} }: Table): TableLayout {
   const fields = present(row.fields, `a record as the row of ${table}`);
-  const derived = columnsOf(fields, []).filter(({ path: [field = ""] }) => !(field in later));
+  const derived = deriveColumns(fields, []).filter(({ path: [field = ""] }) => !(field in later));
   const ofField = (field: string): Column =>
     present(
       derived.find(({ path }) => path.join(".") === field),
@@ -86,7 +86,7 @@ function layoutOf({ name: table, row, key, columns: named, later = {} }: Table):
         codec?.isOptional === true,
         `the later field ${field} of ${table} must be an optional field of its row`,
       );
-      const format = formats[codec.type ?? "json"];
+      const format = columnFormats[codec.type ?? "json"];
       return { table: own, key: keyColumn, name, path: [field], format, isRequired: true };
     }),
     key: key.map(
@@ -102,8 +102,8 @@ function layoutOf({ name: table, row, key, columns: named, later = {} }: Table):
 const quoteIdentifier = (name: string): string => `"${name}"`;
 
 /** Returns the SQL that creates a declared table and its side tables, unless they exist. */
-export function createSql(table: Table): string {
-  const { columns, later, key } = layoutOf(table);
+export function createTableSql(table: Table): string {
+  const { columns, later, key } = deriveLayout(table);
   const create = (name: string, all: readonly Column[], keys: readonly string[]): string => {
     const rowid = all.find((column) => column.name === keys.join() && column.format.sql === "INTEGER");
     const parts = all.map((column) => {
@@ -138,7 +138,7 @@ export interface TableWriter {
 }
 
 export function tableWriter(database: Database.Database, table: Table): TableWriter {
-  const { columns, later, key } = layoutOf(table);
+  const { columns, later, key } = deriveLayout(table);
   const replace = (name: string, names: readonly string[]): RowWriter<readonly SqlValue[]> =>
     bulkInsert(
       database,
@@ -197,7 +197,7 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
 }
 
 /** Selects the first `limit` rows with a primary key above `after`. Only for tables whose primary key is one number. */
-interface RowsAfter {
+interface KeyRange {
   readonly after: number;
   readonly limit: number;
 }
@@ -209,9 +209,9 @@ interface RowsAfter {
 export function* readTable<Row>(
   database: Database.Database,
   table: Table<Row>,
-  part?: RowsAfter,
+  part?: KeyRange,
 ): Iterable<Row> {
-  const { columns, later: described, key } = layoutOf(table);
+  const { columns, later: described, key } = deriveLayout(table);
   // Join only the side tables that have rows. In most markets nearly all are empty, and joining them would take a third
   // of the reading time.
   const later = described.filter(

@@ -17,10 +17,10 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import type { LogIndex, OrderNumber, Position, SessionId, Term } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { erasuresIn } from "../../../market/changes/erased-rows.ts";
-import { eventsIn } from "../../../market/changes/event-changes.ts";
+import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import { returnsIn } from "../../../market/changes/order-changes.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
-import { firstWord, hasKey } from "../../../market/state/key-answers.ts";
+import { firstWord, isStoredUnderKey } from "../../../market/state/replies-by-key.ts";
 import type { StoredReply } from "../../../market/state/reply.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
@@ -32,7 +32,7 @@ import { orderRow } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
 
 /** The part of the market's state after a log entry that is not in tables. */
-export interface NewState {
+export interface StateAfterEntry {
   readonly index: LogIndex;
   readonly term: Term;
   readonly counters: Counters;
@@ -52,7 +52,7 @@ interface SequenceRange {
  * them in one transaction.
  */
 export interface SealedGroup {
-  readonly state: NewState;
+  readonly state: StateAfterEntry;
   /** The new orders, encoded as `orderRow`, one after another. */
   readonly orders: Uint8Array;
   readonly cancellations: readonly CancellationRow[];
@@ -69,7 +69,7 @@ export interface SealedGroup {
 
 export class EntryGroup {
   /** The state after the last entry; undefined while the group is empty. */
-  state: NewState | undefined;
+  state: StateAfterEntry | undefined;
   /**
    * The group's size, as an approximate number of rows to write. The lines and details of orders count too, because
    * they take memory and time.
@@ -81,21 +81,21 @@ export class EntryGroup {
   readonly returns = new Map<OrderNumber, ReturnRow[]>();
   readonly events = new Map<OrderNumber, readonly OrderEvent[]>();
   /** The numbers of the orders whose customer data was erased by an entry of this group. */
-  readonly erased = new Set<OrderNumber>();
+  readonly erasedOrders = new Set<OrderNumber>();
   readonly erasedChanges: Position[] = [];
   /** The offset of each order in the encoded bytes. */
   readonly #orderOffsets: number[] = [];
   readonly #orderBytes = new ByteWriter(4_096);
   /** The offsets of the stored replies in `#answerBytes`, keyed by the first word of their idempotency keys. */
-  readonly #keyAnswers = new Map<number, number[] | number>();
+  readonly #replyOffsetsByKeyWord = new Map<number, number[] | number>();
   readonly #answerBytes = new ByteWriter(1_024);
-  readonly #tables = new ChangeSet();
+  readonly #tableChanges = new ChangeSet();
   readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
-  readonly #forgotten: SequenceRange[] = [];
+  readonly #repliesToDelete: SequenceRange[] = [];
   readonly #journal: JournalRow[] = [];
 
   /** Counts the group's orders whose number is below `number`. */
-  ordersBelow(number: number): number {
+  countOrdersBelow(number: number): number {
     const numbers = this.orderNumbers;
     return firstIndexWhere(0, numbers.length, (place) => (numbers[place] as number) >= number);
   }
@@ -106,10 +106,10 @@ export class EntryGroup {
     this.state = { index, term, counters, definition };
     for (const changes of rows.tables) {
       const table = schema.tableNamed(changes.table);
-      for (const key of changes.removed) this.#tables.remove(table, key);
+      for (const key of changes.removed) this.#tableChanges.remove(table, key);
       this.weight += changes.removed.length;
       for (const row of changes.rows)
-        if (this.#tables.put(table, row)) this.weight += table.weight?.(row) ?? 1;
+        if (this.#tableChanges.put(table, row)) this.weight += table.weight?.(row) ?? 1;
     }
     for (const order of rows.orders) {
       this.orderNumbers.push(order.number);
@@ -134,27 +134,27 @@ export class EntryGroup {
       if (returns === undefined) this.returns.set(row.order, [row]);
       else returns.push(row);
     }
-    for (const event of eventsIn(rows.journal)) {
+    for (const event of orderEventsIn(rows.journal)) {
       if ("moved" in event) this.weight += event.moved.length;
       this.events.set(event.order, [...(this.events.get(event.order) ?? []), event]);
     }
     for (const { orders, changes } of erasuresIn(rows.journal)) {
-      for (const number of orders) this.erased.add(number);
+      for (const number of orders) this.erasedOrders.add(number);
       this.erasedChanges.push(...changes);
     }
     for (const answer of rows.answers) this.#addAnswer(answer);
     for (const { session, sequence } of rows.forgotten) {
       if (this.#sessionAnswers.get(session)?.delete(sequence)) this.weight--;
-      else this.#forgetWritten(session, sequence);
+      else this.#deleteWrittenReply(session, sequence);
     }
     // Give every entry a weight of at least 1, even a mere tick, so that the write buffer cannot grow without limit.
     this.weight++;
   }
 
-  #forgetWritten(session: SessionId, sequence: number): void {
-    const range = this.#forgotten.at(-1);
+  #deleteWrittenReply(session: SessionId, sequence: number): void {
+    const range = this.#repliesToDelete.at(-1);
     if (range?.session === session && range.last + 1 === sequence) range.last = sequence;
-    else this.#forgotten.push({ session, first: sequence, last: sequence });
+    else this.#repliesToDelete.push({ session, first: sequence, last: sequence });
   }
 
   #addAnswer(answer: StoredReply): void {
@@ -171,24 +171,24 @@ export class EntryGroup {
     }
     const [word, offset] = [firstWord(id.key), this.#answerBytes.length];
     schema.answer.write(this.#answerBytes, answer);
-    const others = this.#keyAnswers.get(word);
-    if (others === undefined) this.#keyAnswers.set(word, offset);
+    const others = this.#replyOffsetsByKeyWord.get(word);
+    if (others === undefined) this.#replyOffsetsByKeyWord.set(word, offset);
     else if (Array.isArray(others)) others.push(offset);
-    else this.#keyAnswers.set(word, [others, offset]);
+    else this.#replyOffsetsByKeyWord.set(word, [others, offset]);
   }
 
   /** The group's newest stored reply for this idempotency key, if there is one. */
   answer(key: Hash128): StoredReply | undefined {
-    const offsets = this.#keyAnswers.get(firstWord(key));
+    const offsets = this.#replyOffsetsByKeyWord.get(firstWord(key));
     if (offsets === undefined) return undefined;
     return [offsets]
       .flat()
       .map((offset) => schema.answer.read(new ByteReader(this.#answerBytes.peek(), offset)))
-      .findLast((answer) => hasKey(answer, key));
+      .findLast((answer) => isStoredUnderKey(answer, key));
   }
 
   order(number: OrderNumber): OrderRow | undefined {
-    const place = this.ordersBelow(number);
+    const place = this.countOrdersBelow(number);
     return this.orderNumbers[place] === number
       ? orderRow.read(new ByteReader(this.encodedOrder(place)))
       : undefined;
@@ -212,8 +212,8 @@ export class EntryGroup {
       cancellations: [...this.cancellations.values()],
       journal: this.#journal,
       answers: this.#answerBytes.peek(),
-      tables: this.#tables.list(),
-      forgotten: this.#forgotten,
+      tables: this.#tableChanges.list(),
+      forgotten: this.#repliesToDelete,
     };
   }
 }

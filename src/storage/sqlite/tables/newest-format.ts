@@ -9,34 +9,34 @@
  */
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
-import { formats } from "./sql-schema.ts";
+import { fileFormats } from "./sql-schema.ts";
 
-const columns = ["customer", "reference"] as const;
+const indexedColumns = ["customer", "reference"] as const;
 
 /**
  * Redefines the view `order_items` to read from the orders themselves. It lists an item once per order, even if several
  * lines name it.
  */
-const views = `
+const newestViewsSql = `
 DROP VIEW order_items;
 CREATE VIEW order_items AS
   SELECT DISTINCT line.value ->> 'id' AS item, orders.number FROM orders, json_each(orders.lines) AS line;
 `;
 
 export function isNewestFormat(database: Database.Database): boolean {
-  return database.pragma("user_version", { simple: true }) === formats.newest;
+  return database.pragma("user_version", { simple: true }) === fileFormats.newest;
 }
 
 /** Upgrades the database to the newest format, unless it already has that format. Call it in a transaction. */
 export function upgradeToNewestFormat(database: Database.Database): void {
   if (isNewestFormat(database)) return;
-  database.exec(views);
-  for (const column of columns) database.exec(`DROP VIEW ${column}_orders`);
+  database.exec(newestViewsSql);
+  for (const column of indexedColumns) database.exec(`DROP VIEW ${column}_orders`);
   // Without the driver's unsafe mode, changes to `sqlite_schema` are rejected.
   database.unsafeMode(true);
   try {
     database.pragma("writable_schema = ON");
-    for (const column of columns) convertIndexToTable(database, column);
+    for (const column of indexedColumns) convertIndexToTable(database, column);
     database.pragma("writable_schema = RESET");
     // Increasing `schema_version` makes all connections prepare their statements again.
     const version = Number(database.pragma("schema_version", { simple: true }));
@@ -45,10 +45,10 @@ export function upgradeToNewestFormat(database: Database.Database): void {
     database.pragma("writable_schema = RESET");
     database.unsafeMode(false);
   }
-  database.pragma(`user_version = ${formats.newest}`);
+  database.pragma(`user_version = ${fileFormats.newest}`);
 }
 
-function convertIndexToTable(database: Database.Database, column: (typeof columns)[number]): void {
+function convertIndexToTable(database: Database.Database, column: (typeof indexedColumns)[number]): void {
   const table = `${column}_orders`;
   const sql =
     `CREATE TABLE ${table} (${column} TEXT NOT NULL, number INTEGER NOT NULL, ` +

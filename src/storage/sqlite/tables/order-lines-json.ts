@@ -1,8 +1,8 @@
-import { linesJson } from "../../../market/changes/lines-json.ts";
+import { createLinesSerializer } from "../../../market/changes/lines-json.ts";
 import type { OrderLine } from "../../../market/tables/order-line.ts";
 
 /** Encodes an order's lines as the JSON text of the column `orders.lines`. */
-export const linesToJson: (lines: readonly OrderLine[]) => string = linesJson(
+export const linesToJson: (lines: readonly OrderLine[]) => string = createLinesSerializer(
   ({ id, name, quantity, priceMinor, from, uses }) => [
     JSON.stringify({ id, name, quantity, priceMinor, from, uses }),
   ],

@@ -23,7 +23,7 @@
  */
 
 import { schema } from "../../../app/schema.ts";
-import { createSql } from "./described-tables.ts";
+import { createTableSql } from "./described-tables.ts";
 
 /**
  * The database's `application_id`: "BAZA" in ASCII. It identifies a Bazaar database, for example to the Unix tool
@@ -37,13 +37,13 @@ export const applicationId = 0x42415a41;
  * file gets the newest format, which older programs refuse. A file that starts as a copy of another replica gets the
  * newest format at once. Files of the intermediate format are upgraded by the next transaction (`newest-format.ts`).
  */
-export const formats = { firstRules: 3, indexed: 4, newest: 5 } as const;
+export const fileFormats = { firstRules: 3, indexed: 4, newest: 5 } as const;
 
 /**
  * The legacy lookups of orders by customer and by reference. In the first file format, they are views over all orders.
  * The upgrade to the newest format turns them into tables, which cover only the orders from before the upgrade.
  */
-const earlierOrdersSql = `
+const legacyOrderIndexesSql = `
 CREATE VIEW IF NOT EXISTS customer_orders AS
   SELECT customer, number FROM orders WHERE customer IS NOT NULL;
 CREATE VIEW IF NOT EXISTS reference_orders AS
@@ -128,7 +128,7 @@ CREATE TABLE IF NOT EXISTS order_events (
  * An index of the journal by the `key` that some changes have, such as a hold's id. It stores only the key's first 32
  * bits. Rows written before rules version 8 may be missing from it.
  */
-const journalKeys = `
+const journalKeysSql = `
 CREATE TABLE IF NOT EXISTS journal_keys (
   word INTEGER NOT NULL,
   position INTEGER NOT NULL,
@@ -137,7 +137,7 @@ CREATE TABLE IF NOT EXISTS journal_keys (
 `;
 
 /** Further indexes of orders (see customer-spellings.ts, clock-steps.ts and fulfillment-index.ts). */
-const orderIndexes = `
+const orderIndexesSql = `
 CREATE TABLE IF NOT EXISTS order_fulfillment (
   number INTEGER PRIMARY KEY,
   state TEXT,
@@ -156,7 +156,7 @@ CREATE TABLE IF NOT EXISTS customer_spellings (
 `;
 
 /** The tables of the search index (see search-tables.ts). */
-const searchIndex = `
+const searchIndexSql = `
 CREATE TABLE IF NOT EXISTS order_texts (
   first INTEGER PRIMARY KEY,
   next INTEGER NOT NULL,
@@ -179,7 +179,7 @@ CREATE TABLE IF NOT EXISTS search_mark (
 `;
 
 /** The tables of the stored revenue sums (see revenue-tables.ts). */
-const revenueSums = `
+const revenueSumsSql = `
 CREATE TABLE IF NOT EXISTS sales_mark (
   one INTEGER PRIMARY KEY CHECK (one = 1),
   next_order INTEGER NOT NULL,
@@ -233,7 +233,7 @@ CREATE INDEX IF NOT EXISTS item_sales_by_span ON item_sales (level, span);
  * The tables that were added after the first file format. They are created in any older file that lacks them. `batches`
  * has an order's index in its batch, for replies stored under a batch's idempotency key.
  */
-export const laterTables = `
+export const laterTablesSql = `
 CREATE TABLE IF NOT EXISTS rules (
   one INTEGER PRIMARY KEY CHECK (one = 1),
   version INTEGER NOT NULL,
@@ -247,15 +247,15 @@ CREATE TABLE IF NOT EXISTS batches (
   position INTEGER PRIMARY KEY,
   place INTEGER NOT NULL
 ) STRICT;
-${runTablesSql}${earlierOrdersSql}${salesTablesSql}${detailTablesSql}${journalKeys}${orderIndexes}${searchIndex}${revenueSums}${schema.tables.map(createSql).join("")}`;
+${runTablesSql}${legacyOrderIndexesSql}${salesTablesSql}${detailTablesSql}${journalKeysSql}${orderIndexesSql}${searchIndexSql}${revenueSumsSql}${schema.tables.map(createTableSql).join("")}`;
 
 /**
  * The index of stored replies by idempotency key. It is dropped while a state is copied into an empty database, and
  * rebuilt afterwards.
  */
-export const answersByKey = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";
+export const answersByKeySql = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";
 
-export const allTables = `
+export const allTablesSql = `
 CREATE TABLE market (
   one INTEGER PRIMARY KEY CHECK (one = 1),
   cluster TEXT NOT NULL,
@@ -316,7 +316,7 @@ CREATE TABLE answers (
   cancelled_number INTEGER,
   reply TEXT
 ) STRICT;
-${answersByKey};
+${answersByKeySql};
 CREATE TABLE session_answers (
   session INTEGER NOT NULL,
   sequence INTEGER NOT NULL,
@@ -328,4 +328,4 @@ CREATE TABLE session_answers (
   reply TEXT,
   PRIMARY KEY (session, sequence)
 ) STRICT, WITHOUT ROWID;
-${laterTables}`;
+${laterTablesSql}`;

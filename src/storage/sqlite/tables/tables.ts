@@ -17,11 +17,11 @@ import {
   ticks,
 } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
-import { eventsIn } from "../../../market/changes/event-changes.ts";
+import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import { changesAsOf, withLaterChanges } from "../../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../../market/state/reply.ts";
 import type { MarketState } from "../../../market/state/state.ts";
-import { allTablesWith } from "../../../market/state/state.ts";
+import { buildTableFields } from "../../../market/state/state.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import type { Table } from "../../../market/tables/table.ts";
 import type { Counters } from "../../../market/values/counters.ts";
@@ -33,17 +33,17 @@ import {
   cancellationFromColumns,
   checkedInteger,
   type JournalColumns,
-  joinDetails,
+  joinOrderDetailsSql,
   journalFromColumns,
   type KeyAnswerColumns,
   keyAnswerFromColumns,
   type OrderColumns,
   type OrderStateColumns,
   orderFromColumns,
+  orderStateFromColumns,
   type ReturnColumns,
   returnFromColumns,
-  returnsWithDetails,
-  stateFromColumns,
+  returnsWithDetailsSql,
 } from "./columns.ts";
 import { readTable } from "./described-tables.ts";
 
@@ -82,17 +82,17 @@ export function readState(database: Database.Database): StateColumns | undefined
  */
 export function readCopyMark(database: Database.Database): Hash128 | undefined {
   const text = database.prepare("SELECT hash FROM copying").pluck().get() as string | undefined;
-  return text === undefined ? undefined : hash(text);
+  return text === undefined ? undefined : parseStoredHash(text);
 }
 
 /** One more than the last order's number. */
-export function nextOrder(database: Database.Database): OrderNumber {
+export function readNextOrderNumber(database: Database.Database): OrderNumber {
   const last = database.prepare("SELECT max(number) FROM orders").pluck().get() as number | null;
   return orderNumber(last === null ? 0 : last + 1);
 }
 
 /** The position of the last row in an append-only table, or 0 if the table is empty. */
-export function lastPosition(
+export function readLastPosition(
   database: Database.Database,
   table: Exclude<AppendOnlyTable, "orders">,
 ): Position {
@@ -100,7 +100,7 @@ export function lastPosition(
   return position(last ?? 0);
 }
 
-const hash = (text: string): Hash128 => present(parseHash(text), "a hash");
+const parseStoredHash = (text: string): Hash128 => present(parseHash(text), "a hash");
 
 export function countersFromColumns(row: StateColumns): Counters {
   const published = JSON.parse(row.hashes) as { position: number; hash: string }[];
@@ -109,8 +109,11 @@ export function countersFromColumns(row: StateColumns): Counters {
     ticks: ticks(row.ticks),
     nextOrder: orderNumber(row.next_order),
     nextItem: itemId(row.next_item),
-    hash: hash(row.hash),
-    hashes: published.map((entry) => ({ position: position(entry.position), hash: hash(entry.hash) })),
+    hash: parseStoredHash(row.hash),
+    hashes: published.map((entry) => ({
+      position: position(entry.position),
+      hash: parseStoredHash(entry.hash),
+    })),
     rules: row.rules?.version ?? 1,
     earlierKeysUntil: ticks(row.rules?.earlier_keys_until ?? 0),
     time: checkedInteger(row.time),
@@ -125,11 +128,11 @@ export function readStateRows(
   database: Database.Database,
   leftEmpty?: Table,
 ): Omit<MarketState, "definition" | "counters"> {
-  const tables = allTablesWith(schema, (table) => (table === leftEmpty ? [] : readTable(database, table)));
-  return { ...tables, sessionAnswers: [...sessionAnswers(database)] };
+  const tables = buildTableFields(schema, (table) => (table === leftEmpty ? [] : readTable(database, table)));
+  return { ...tables, sessionAnswers: [...readSessionAnswers(database)] };
 }
 
-export function* sessionAnswers(database: Database.Database): Iterable<StoredReply> {
+export function* readSessionAnswers(database: Database.Database): Iterable<StoredReply> {
   const statement = database.prepare("SELECT * FROM session_answers ORDER BY session, sequence");
   for (const value of statement.iterate()) {
     const row = value as AnswerColumns & { session: number; sequence: number };
@@ -150,11 +153,11 @@ export interface StateBounds {
 }
 
 /** Bounds that include all rows, even those of an unfinished state copy. */
-const allRows: StateBounds = { nextOrder: Number.MAX_SAFE_INTEGER, position: Number.MAX_SAFE_INTEGER };
+const unboundedState: StateBounds = { nextOrder: Number.MAX_SAFE_INTEGER, position: Number.MAX_SAFE_INTEGER };
 
-const rangeRows = 250;
+const rowsPerRead = 250;
 /** The journal is read in small ranges, because a single row may contain a change for every item. */
-const journalRangeRows = 8;
+const journalRowsPerRead = 8;
 
 /**
  * Yields the rows whose column `key` is between two exclusive bounds, in ascending order of that column. It reads them
@@ -166,7 +169,7 @@ function* readInRanges<Key extends string>(
   from: string,
   key: Key,
   [above, below]: readonly [above: number, below: number],
-  limit = rangeRows,
+  limit = rowsPerRead,
 ): Iterable<Readonly<Record<Key, number>>> {
   const statement = database.prepare(
     `SELECT * FROM ${from} WHERE ${key} > +? AND ${key} < +? ORDER BY ${key} LIMIT ${limit}`,
@@ -191,27 +194,27 @@ const rowConverters: { readonly [Table in AppendOnlyTable]: (columns: unknown) =
  * Yields the rows of an append-only table, starting at `cursor`: the first order number to read, or for other tables
  * the position after which to read (row-ranges.ts).
  */
-export function* rowsFrom<Table extends AppendOnlyTable>(
+export function* readRowsFrom<Table extends AppendOnlyTable>(
   database: Database.Database,
   table: Table,
   cursor: number,
-  { nextOrder, position: through } = allRows,
+  { nextOrder, position: through } = unboundedState,
 ): Iterable<AppendOnlyRows[Table]> {
   const rows =
     table === "orders"
-      ? readInRanges(database, `orders ${joinDetails}`, "number", [cursor - 1, nextOrder])
+      ? readInRanges(database, `orders ${joinOrderDetailsSql}`, "number", [cursor - 1, nextOrder])
       : readInRanges(
           database,
           table === "answers" ? answersJoinBatchesSql : table,
           "position",
           [cursor, through + 1],
-          table === "journal" ? journalRangeRows : rangeRows,
+          table === "journal" ? journalRowsPerRead : rowsPerRead,
         );
   for (const columns of rows) yield rowConverters[table](columns);
 }
 
 /** Yields the journal rows after `position` that record the erasure of a customer. */
-export function* erasuresAfter(database: Database.Database, position: number): Iterable<JournalRow> {
+export function* readErasuresAfter(database: Database.Database, position: number): Iterable<JournalRow> {
   const select = database.prepare("SELECT * FROM erasures JOIN journal USING (position) WHERE position > +?");
   for (const row of select.all(position)) yield journalFromColumns(row as JournalColumns);
 }
@@ -219,26 +222,28 @@ export function* erasuresAfter(database: Database.Database, position: number): I
 const answersJoinBatchesSql = "answers LEFT JOIN batches USING (position)";
 
 /** Returns a function that adds an order's returns and events to its state. */
-export function changesFinder(database: Database.Database): (state: OrderState) => OrderState {
-  const select = database.prepare(`SELECT * FROM ${returnsWithDetails} WHERE number = +? ORDER BY position`);
+export function orderChangesLoader(database: Database.Database): (state: OrderState) => OrderState {
+  const select = database.prepare(
+    `SELECT * FROM ${returnsWithDetailsSql} WHERE number = +? ORDER BY position`,
+  );
   const selectEvents = database.prepare(
     "SELECT journal.* FROM order_events JOIN journal USING (position) WHERE number = +? ORDER BY order_events.position",
   );
   return (state) => {
     const rows = select.all(state.order.number) as ReturnColumns[];
     const journal = (selectEvents.all(state.order.number) as JournalColumns[]).map(journalFromColumns);
-    return withLaterChanges(state, { returns: rows.map(returnFromColumns), events: eventsIn(journal) });
+    return withLaterChanges(state, { returns: rows.map(returnFromColumns), events: orderEventsIn(journal) });
   };
 }
 
 /** Yields all orders within `extent`, each in the state that it had at `extent.position`. */
 export function* allOrderStates(database: Database.Database, extent: StateBounds): Iterable<OrderState> {
-  const withChanges = changesFinder(database);
-  for (const columns of readInRanges(database, `order_states ${joinDetails}`, "number", [
+  const withChanges = orderChangesLoader(database);
+  for (const columns of readInRanges(database, `order_states ${joinOrderDetailsSql}`, "number", [
     -1,
     extent.nextOrder,
   ])) {
-    const state = withChanges(stateFromColumns(columns as unknown as OrderStateColumns));
+    const state = withChanges(orderStateFromColumns(columns as unknown as OrderStateColumns));
     yield { order: state.order, ...changesAsOf(state, position(extent.position)) };
   }
 }

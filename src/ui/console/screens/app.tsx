@@ -1,15 +1,15 @@
 /** The console's root component: the Sell, Cluster and Learn areas, and a one-line summary of the market's health. */
 import type { FunctionComponent, JSX } from "preact";
 import { accessStatus } from "../../model/access-status.ts";
-import { problemsOf } from "../../model/problems.ts";
+import { findProblems } from "../../model/problems.ts";
 import type { ViewState } from "../../model/view-state.ts";
-import type { Addresses, Api, MarketApi, Scope } from "../../office/office.ts";
-import { Await } from "../../office/pieces.tsx";
-import { Sell, sellScreenAt, sellScreens } from "../../office/sell.tsx";
-import type { Actions } from "../../shared/actions.ts";
+import type { Api, MarketApi, OfficeNavigation, Scope } from "../../office/office.ts";
+import { WhenLoaded } from "../../office/pieces.tsx";
+import { allowedSellScreens, SellArea, sellScreenAt } from "../../office/sell.tsx";
+import type { ConsoleActions } from "../../shared/actions.ts";
 import { plural } from "../../shared/format.ts";
-import { type Area, Frame } from "../../shared/frame.tsx";
 import { useLoaded } from "../../shared/market-data.ts";
+import { type NavigationGroup, PageLayout } from "../../shared/page-layout.tsx";
 import { MissingPermission, type ScreenProps } from "../../shared/parts.tsx";
 import { BreakScreen } from "./break-screen.tsx";
 import { ClusterScreen } from "./cluster-screen.tsx";
@@ -42,7 +42,7 @@ const learnScreens: readonly Screen[] = [
 
 export interface AppProps {
   readonly state: ViewState;
-  readonly actions: Actions;
+  readonly actions: ConsoleActions;
   readonly api: MarketApi;
   /** The path, including its query string. */
   readonly path: string;
@@ -50,7 +50,7 @@ export interface AppProps {
   readonly connection: "live" | "lost" | "refused";
 }
 
-function summaryOf(
+function healthSummary(
   { cluster, ended }: ViewState,
   connection: AppProps["connection"],
 ): readonly [string, string] {
@@ -58,37 +58,37 @@ function summaryOf(
   if (connection === "refused") return ["bad", "This address has no valid token"];
   if (connection === "lost") return ["bad", "Connecting …"];
   if (cluster === undefined) return ["odd", "Connecting …"];
-  const problems = problemsOf(cluster);
+  const problems = findProblems(cluster);
   if (problems.length === 0) return ["good", "All is well"];
   const isCritical = problems.some(({ severity }) => severity === "critical");
   return isCritical ? ["bad", "Orders wait"] : ["odd", `${plural(problems.length, "thing")} to look at`];
 }
 
 /** Builds a link to a console path, keeping the access token in the URL fragment. */
-const hrefOf = (path: string): string => path + location.hash;
+const hrefWithToken = (path: string): string => path + location.hash;
 
 const sellPath = (place: string): string => `/sell${place.replace(/^\/(?=\?|$)/, "")}`;
 
 /** Converts a console path to a path within the Sell area (the back office). Undefined for paths of other areas. */
-function placeOf(path: string): string | undefined {
+function pathInSellArea(path: string): string | undefined {
   if (path === "/stock") return "/items";
   const [, rest] = /^\/sell(?:\/|(?=\?|$))(.*)/.exec(path) ?? [];
   return rest === undefined ? undefined : `/${rest}`;
 }
 
 /** Converts the console's permissions to API key scopes. The console has an operator's token instead of an API key. */
-const scopesOf = ({ rights }: ViewState): readonly Scope[] =>
+const consoleScopes = ({ rights }: ViewState): readonly Scope[] =>
   rights.control ? ["read", "checkout", "stock"] : ["read"];
 
-function LocalSell({ state, actions, api, place }: AppProps & { readonly place: string }): JSX.Element {
+function ConsoleSellArea({ state, actions, api, place }: AppProps & { readonly place: string }): JSX.Element {
   const loaded = useLoaded("caller", async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
-  const addresses: Addresses = {
-    href: (to) => hrefOf(sellPath(to)),
+  const addresses: OfficeNavigation = {
+    href: (to) => hrefWithToken(sellPath(to)),
     go: (to) => actions.go(sellPath(to)),
-    trace: (order) => hrefOf(`/orders/${order}`),
+    trace: (order) => hrefWithToken(`/orders/${order}`),
   };
   return (
-    <Await loaded={loaded}>
+    <WhenLoaded loaded={loaded}>
       {(caller) => (
         <>
           <MissingPermission
@@ -96,39 +96,43 @@ function LocalSell({ state, actions, api, place }: AppProps & { readonly place: 
             right="control"
             text="Open another one that may change orders and items"
           />
-          <Sell
+          <SellArea
             place={place}
             addresses={addresses}
             api={api}
-            caller={{ ...caller, scopes: scopesOf(state) }}
+            caller={{ ...caller, scopes: consoleScopes(state) }}
           />
         </>
       )}
-    </Await>
+    </WhenLoaded>
   );
 }
 
 export function App(props: AppProps): JSX.Element {
   const { state, actions, path, connection } = props;
-  const place = placeOf(path);
+  const place = pathInSellArea(path);
   const [, first = "", detail] = /^\/([a-z-]*)(?:\/(\d+))?/.exec(path) ?? [];
   const screen =
     [...clusterScreens, ...learnScreens].find((each) => each.path === `/${first}`) ?? clusterScreens[0];
-  const current = place === undefined ? screen : sellScreenAt(place, scopesOf(state)).screen;
-  const [tone, summary] = summaryOf(state, connection);
+  const current = place === undefined ? screen : sellScreenAt(place, consoleScopes(state)).screen;
+  const [tone, summary] = healthSummary(state, connection);
   const kinds = state.cluster === undefined ? [] : accessStatus(state.cluster).kinds;
   const area = (
     title: string,
     screens: readonly Omit<Screen, "Page">[],
     pathOf = (to: string): string => to,
-  ): Area => ({
+  ): NavigationGroup => ({
     title,
-    links: screens.map((each) => ({ ...each, href: hrefOf(pathOf(each.path)), isCurrent: each === current })),
+    links: screens.map((each) => ({
+      ...each,
+      href: hrefWithToken(pathOf(each.path)),
+      isCurrent: each === current,
+    })),
   });
   // Hide the Learn area by default if the market requires API keys, because such a market sells real goods.
   const isForLearning = state.rights.lab || kinds.includes("open");
   const areas = [
-    area("Sell", sellScreens(scopesOf(state)), sellPath),
+    area("Sell", allowedSellScreens(consoleScopes(state)), sellPath),
     area("Cluster", clusterScreens),
     ...(isForLearning ? [area("Learn", learnScreens)] : []),
   ];
@@ -141,7 +145,7 @@ export function App(props: AppProps): JSX.Element {
     </>
   );
   return (
-    <Frame market={state.cluster?.market ?? ""} areas={areas} status={status}>
+    <PageLayout market={state.cluster?.market ?? ""} areas={areas} status={status}>
       {place === undefined ? (
         screen && (
           <>
@@ -150,8 +154,8 @@ export function App(props: AppProps): JSX.Element {
           </>
         )
       ) : (
-        <LocalSell {...props} place={place} />
+        <ConsoleSellArea {...props} place={place} />
       )}
-    </Frame>
+    </PageLayout>
   );
 }

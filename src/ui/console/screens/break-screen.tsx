@@ -4,23 +4,23 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { processGroups } from "../../../lib/command-line/process-groups.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
-import { commandLines, type FaultRequest } from "../../model/faults.ts";
-import { consequenceOf, processesNamed } from "../../model/majority.ts";
-import { problemsOf } from "../../model/problems.ts";
+import { type FaultRequest, faultCommandLines } from "../../model/faults.ts";
+import { describeFaultEffect, resolveProcessNames } from "../../model/majority.ts";
+import { findProblems } from "../../model/problems.ts";
 import {
   ActionButton,
-  Command,
-  Empty,
+  EmptyState,
   MissingPermission,
-  Remedy,
   type ScreenProps,
   Section,
   Select,
+  ShellCommands,
+  SuggestedFix,
 } from "../../shared/parts.tsx";
 import { Diagram } from "./diagram.tsx";
 import { ShopperControl } from "./shopper-control.tsx";
 
-function Chooser(props: {
+function ProcessSelect(props: {
   readonly label: string;
   readonly value: string;
   readonly cluster: ClusterStatus;
@@ -34,7 +34,7 @@ function Chooser(props: {
   return <Select label={label} value={value} options={[...ofGroups, ...ofProcesses]} choose={choose} />;
 }
 
-function Fault(
+function FaultControl(
   props: ScreenProps & {
     readonly cluster: ClusterStatus;
     readonly title: string;
@@ -60,16 +60,16 @@ function Fault(
       </div>
       <p>{explanation}</p>
       <p id={id} class="muted">
-        {impossible ?? consequenceOf(cluster, request)}
+        {impossible ?? describeFaultEffect(cluster, request)}
       </p>
-      <Command lines={commandLines(request, state)} />
+      <ShellCommands lines={faultCommandLines(request, state)} />
     </li>
   );
 }
 
 function ActiveFaults(props: ScreenProps & { readonly cluster: ClusterStatus }): JSX.Element {
   const { state, actions, cluster } = props;
-  const active = problemsOf(cluster).filter(({ remedy }) => remedy?.request !== undefined);
+  const active = findProblems(cluster).filter(({ remedy }) => remedy?.request !== undefined);
   if (active.length === 0)
     return (
       <Section title="Active faults">
@@ -85,24 +85,24 @@ function ActiveFaults(props: ScreenProps & { readonly cluster: ClusterStatus }):
           </li>
         ))}
       </ul>
-      <Remedy state={state} actions={actions} request={{ verb: "heal-all" }} label="Heal all" />
+      <SuggestedFix state={state} actions={actions} request={{ verb: "heal-all" }} label="Heal all" />
     </Section>
   );
 }
 
-function Faults(props: ScreenProps & { readonly cluster: ClusterStatus }): JSX.Element {
+function FaultControls(props: ScreenProps & { readonly cluster: ClusterStatus }): JSX.Element {
   const { state, actions, cluster } = props;
   const [name, setName] = useState("leader");
   const [peer, setPeer] = useState("followers");
   const [delayMs, setDelay] = useState(100);
   const common = { state, actions, cluster };
-  const hit = processesNamed(name, cluster);
+  const hit = resolveProcessNames(name, cluster);
   const isReplica = hit.length === 1 && hit[0]?.startsWith("order-") === true;
-  const reaches = processesNamed(peer, cluster).some((other) => !hit.includes(other));
+  const reaches = resolveProcessNames(peer, cluster).some((other) => !hit.includes(other));
   return (
     <Section
       title="Break something"
-      aside={<Chooser label="Which process?" value={name} cluster={cluster} choose={setName} />}
+      aside={<ProcessSelect label="Which process?" value={name} cluster={cluster} choose={setName} />}
     >
       <MissingPermission
         state={state}
@@ -110,34 +110,34 @@ function Faults(props: ScreenProps & { readonly cluster: ClusterStatus }): JSX.E
         text="Type the commands, or open another one that may break things"
       />
       <ul class="faults">
-        <Fault
+        <FaultControl
           {...common}
           title="Kill"
           explanation="Ends the process at once (SIGKILL). It is restarted."
           request={{ verb: "kill", name, stayDown: false }}
         />
-        <Fault
+        <FaultControl
           {...common}
           title="Kill for good"
           explanation="The same, but it stays down until it is started."
           request={{ verb: "kill", name, stayDown: true }}
         />
-        <Fault
+        <FaultControl
           {...common}
           title="Pause"
           explanation="Stops the process without ending it (SIGSTOP), like a machine that hangs."
           request={{ verb: "pause", name }}
         />
-        <Fault
+        <FaultControl
           {...common}
           title="Cut"
           explanation="Blocks all traffic between the two, like a network partition."
           request={{ verb: "cut", a: name, b: peer, oneWay: false }}
           impossible={reaches ? undefined : "Choose two different processes."}
         >
-          <Chooser label="from" value={peer} cluster={cluster} choose={setPeer} />
-        </Fault>
-        <Fault
+          <ProcessSelect label="from" value={peer} cluster={cluster} choose={setPeer} />
+        </FaultControl>
+        <FaultControl
           {...common}
           title="Slow"
           explanation="Delays everything that it sends and receives."
@@ -154,8 +154,8 @@ function Faults(props: ScreenProps & { readonly cluster: ClusterStatus }): JSX.E
             />
             ms
           </label>
-        </Fault>
-        <Fault
+        </FaultControl>
+        <FaultControl
           {...common}
           title="Lose its disk"
           explanation="Kills an order replica and deletes all its data. It recovers from the others."
@@ -169,7 +169,7 @@ function Faults(props: ScreenProps & { readonly cluster: ClusterStatus }): JSX.E
 
 export function BreakScreen(props: ScreenProps): JSX.Element {
   const { cluster, samples } = props.state;
-  if (cluster === undefined) return <Empty>Waiting for the market …</Empty>;
+  if (cluster === undefined) return <EmptyState>Waiting for the market …</EmptyState>;
   const flows = (samples.at(-1)?.ordersPerSecond ?? 0) > 0;
   return (
     <div class="stack">
@@ -182,7 +182,7 @@ export function BreakScreen(props: ScreenProps): JSX.Element {
           <ShopperControl {...props} />
         </div>
       </div>
-      <Faults {...props} cluster={cluster} />
+      <FaultControls {...props} cluster={cluster} />
     </div>
   );
 }

@@ -2,28 +2,28 @@
 
 import type { JSX } from "preact";
 import {
+  type ChartMark,
   height,
-  type Mark,
   niceMax,
-  pathOf,
+  type SampleValueGetter,
   sampleAt,
   secondMs,
-  type Value,
-  type Window,
+  svgLinePath,
+  type TimeWindow,
+  timeToX,
   width,
-  xOf,
 } from "../../model/chart.ts";
 import type { Sample } from "../../model/frames.ts";
 
 export interface ChartProps {
   readonly title: string;
-  readonly lines: readonly { readonly name: string; readonly value: Value }[];
+  readonly lines: readonly { readonly name: string; readonly value: SampleValueGetter }[];
   readonly write: (value: number) => string;
   readonly samples: readonly Sample[];
   /** The time between two samples. The default is a second. */
   readonly everyMs?: number;
-  readonly marks: readonly Mark[];
-  readonly window: Window;
+  readonly marks: readonly ChartMark[];
+  readonly window: TimeWindow;
   /** The point on the time axis that the mouse or keyboard has selected, in Unix milliseconds. */
   readonly pointed: number | undefined;
 }
@@ -33,7 +33,7 @@ export function Chart(props: ChartProps): JSX.Element {
   const values = lines.flatMap(({ value }) => samples.map((sample) => value(sample) ?? 0));
   const max = niceMax(Math.max(...values, 0.1));
   const shown = pointed === undefined ? samples.at(-1) : sampleAt(samples, pointed, everyMs);
-  const read = (value: Value): string => {
+  const read = (value: SampleValueGetter): string => {
     const known = shown === undefined ? null : value(shown);
     return known === null ? "–" : write(known);
   };
@@ -57,13 +57,21 @@ export function Chart(props: ChartProps): JSX.Element {
           aria-label={`${title}: ${readings.join(", ")}`}
         >
           {marks.map(({ at, kind, text }) => (
-            <path key={at + text} class={`mark ${kind}`} d={`M${xOf(at, window).toFixed(1)},0V${height}`} />
+            <path
+              key={at + text}
+              class={`mark ${kind}`}
+              d={`M${timeToX(at, window).toFixed(1)},0V${height}`}
+            />
           ))}
           {lines.map(({ name, value }, i) => (
-            <path key={name} class={`curve line-${i}`} d={pathOf(samples, value, max, window, everyMs)} />
+            <path
+              key={name}
+              class={`curve line-${i}`}
+              d={svgLinePath(samples, value, max, window, everyMs)}
+            />
           ))}
           {pointed !== undefined && (
-            <path class="pointed" d={`M${xOf(pointed, window).toFixed(1)},0V${height}`} />
+            <path class="pointed" d={`M${timeToX(pointed, window).toFixed(1)},0V${height}`} />
           )}
         </svg>
       </div>

@@ -4,27 +4,27 @@
  */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type Mark, marksOf, type Window } from "../../model/chart.ts";
-import type { Sample, ShownEvent } from "../../model/frames.ts";
+import { type ChartMark, chartMarks, type TimeWindow } from "../../model/chart.ts";
+import type { FormattedEvent, Sample } from "../../model/frames.ts";
 import type { ViewState } from "../../model/view-state.ts";
-import { formatDuration, formatRate, timeOfDay } from "../../shared/format.ts";
+import { formatDuration, formatRate, formatTimeOfDay } from "../../shared/format.ts";
 import { Section, Select } from "../../shared/parts.tsx";
 import { Chart } from "./chart.tsx";
 
-const spans = [
+const timeSpanOptions = [
   ["60", "1 minute"],
   ["300", "5 minutes"],
   ["600", "10 minutes"],
 ] as const;
 
-const markTexts = { fault: "fault", end: "healed", leader: "new leader" } as const;
+const markLegendLabels = { fault: "fault", end: "healed", leader: "new leader" } as const;
 /** An event's label is shown when the pointer is this close to its mark, as a fraction of the chart's width. */
 const markLabelDistance = 0.012;
-const stepMs = 1_000;
+const arrowKeyStepMs = 1_000;
 
 interface FrozenCharts {
   readonly samples: readonly Sample[];
-  readonly events: readonly ShownEvent[];
+  readonly events: readonly FormattedEvent[];
   readonly to: number;
 }
 
@@ -38,10 +38,10 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
     to: state.samples.at(-1)?.at ?? state.at,
   };
   const { samples: all, events, to } = frozen ?? now;
-  const window: Window = { from: to - seconds * 1_000, to };
+  const window: TimeWindow = { from: to - seconds * 1_000, to };
   const isInside = ({ at }: { readonly at: number }): boolean => at >= window.from && at <= window.to;
   const samples = all.filter(isInside);
-  const marks = marksOf(events.filter(isInside));
+  const marks = chartMarks(events.filter(isInside));
   const point = (at: number | undefined): void => {
     setPointed(at);
     if (at === undefined) setFrozen(undefined);
@@ -54,7 +54,7 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
     point(window.from + share * (to - window.from));
   };
   const onKey = (event: KeyboardEvent): void => {
-    const steps = { ArrowLeft: -stepMs, ArrowRight: stepMs }[event.key];
+    const steps = { ArrowLeft: -arrowKeyStepMs, ArrowRight: arrowKeyStepMs }[event.key];
     if (event.key === "Escape") point(undefined);
     if (steps === undefined) return;
     event.preventDefault();
@@ -71,7 +71,7 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
         <Select
           label="Show"
           value={String(seconds)}
-          options={spans}
+          options={timeSpanOptions}
           choose={(value) => setSeconds(Number(value))}
         />
       }
@@ -108,19 +108,19 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
           write={formatDuration}
         />
         <div class="axis">
-          <span>{timeOfDay(window.from, false)}</span>
+          <span>{formatTimeOfDay(window.from, false)}</span>
           <output>
             {pointed === undefined
               ? ""
-              : [timeOfDay(pointed, false), ...near.map(({ text }) => text)].join(" · ")}
+              : [formatTimeOfDay(pointed, false), ...near.map(({ text }) => text)].join(" · ")}
           </output>
-          <span>{timeOfDay(window.to, false)}</span>
+          <span>{formatTimeOfDay(window.to, false)}</span>
         </div>
       </div>
       <p class="muted legend">
-        {(["fault", "leader", "end"] as const satisfies readonly Mark["kind"][]).map((kind) => (
+        {(["fault", "leader", "end"] as const satisfies readonly ChartMark["kind"][]).map((kind) => (
           <span key={kind} class={`key mark-${kind}`}>
-            {markTexts[kind]}
+            {markLegendLabels[kind]}
           </span>
         ))}
         Gaps are known only while orders arrive steadily.

@@ -2,10 +2,10 @@
 import type { JSX } from "preact";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import { type ProcessRow, quorumStatusOf } from "../../model/majority.ts";
-import { type Problem, problemsOf } from "../../model/problems.ts";
+import { findProblems, type Problem } from "../../model/problems.ts";
 import { formatDuration, formatInteger, formatMemory, formatRate } from "../../shared/format.ts";
-import { Empty, Remedy, type ScreenProps, Section, Table } from "../../shared/parts.tsx";
-import { Diagram, stateText, toneOf } from "./diagram.tsx";
+import { EmptyState, type ScreenProps, Section, SuggestedFix, Table } from "../../shared/parts.tsx";
+import { Diagram, processStateText, processStyleClass } from "./diagram.tsx";
 
 const severityText = {
   critical: "Clients notice",
@@ -33,13 +33,13 @@ function ProblemRow({
         {remedy !== undefined && !isPast && ` ${remedy.advice}`}
       </p>
       {remedy?.request !== undefined && !isPast && (
-        <Remedy {...props} request={remedy.request} label="Do it" />
+        <SuggestedFix {...props} request={remedy.request} label="Do it" />
       )}
     </li>
   );
 }
 
-function healthyText(cluster: ClusterStatus): string {
+function healthyClusterText(cluster: ClusterStatus): string {
   const { spare } = quorumStatusOf(cluster);
   const failures =
     spare === 0
@@ -50,12 +50,12 @@ function healthyText(cluster: ClusterStatus): string {
 
 function Problems(props: ScreenProps & ClusterSnapshot & { readonly cluster: ClusterStatus }): JSX.Element {
   const { state, actions, cluster, isPast } = props;
-  const problems = problemsOf(cluster);
+  const problems = findProblems(cluster);
   if (problems.length === 0)
     return (
       <section class="card well" aria-label="What is wrong">
         <h2>Nothing is wrong</h2>
-        <p>{healthyText(cluster)}</p>
+        <p>{healthyClusterText(cluster)}</p>
       </section>
     );
   return (
@@ -69,7 +69,7 @@ function Problems(props: ScreenProps & ClusterSnapshot & { readonly cluster: Clu
   );
 }
 
-function Figures({ state }: ScreenProps): JSX.Element {
+function OrderStatistics({ state }: ScreenProps): JSX.Element {
   const last = state.samples.at(-1);
   const orders = Math.max(0, ...(state.cluster?.processes ?? []).map((row) => row.orders ?? 0));
   const figure = (label: string, value: string): JSX.Element => (
@@ -90,7 +90,15 @@ function Figures({ state }: ScreenProps): JSX.Element {
   );
 }
 
-const columns = ["Process", "State", "Position", "Behind", "Cache hits", "Memory", "Restarts"] as const;
+const processTableColumns = [
+  "Process",
+  "State",
+  "Position",
+  "Behind",
+  "Cache hits",
+  "Memory",
+  "Restarts",
+] as const;
 
 function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Element {
   const newest = Math.max(0, ...cluster.processes.map(({ position = 0 }) => position));
@@ -108,17 +116,17 @@ function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Ele
   return (
     <Table
       label="Table of processes"
-      columns={columns}
-      classes={columns.map((_, i) => (i < 2 ? "" : "number"))}
+      columns={processTableColumns}
+      classes={processTableColumns.map((_, i) => (i < 2 ? "" : "number"))}
     >
       {cluster.processes.map((row) => (
         <tr key={row.name}>
           <th scope="row">{row.name}</th>
           <td>
-            <span class={`state ${toneOf(row, cluster)}`}>{stateText(row, cluster)}</span>
+            <span class={`state ${processStyleClass(row, cluster)}`}>{processStateText(row, cluster)}</span>
           </td>
           {cells(row).map((cell, i) => (
-            <td key={columns[i + 2]} class="number">
+            <td key={processTableColumns[i + 2]} class="number">
               {cell}
             </td>
           ))}
@@ -138,7 +146,7 @@ export function ClusterView(
     <div class="stack">
       <Problems state={state} actions={actions} cluster={cluster} isPast={isPast} />
       <Section title="Processes and links">
-        {!isPast && <Figures state={state} actions={actions} />}
+        {!isPast && <OrderStatistics state={state} actions={actions} />}
         <Diagram cluster={cluster} flows={flows} />
       </Section>
       <Section title="The same as a table">
@@ -152,11 +160,11 @@ export function ClusterScreen({ state, actions }: ScreenProps): JSX.Element {
   // After the market has stopped, its last status would wrongly show it as healthy.
   if (state.ended)
     return (
-      <Empty>
+      <EmptyState>
         The market does not run. Replay shows its past. To start it:{" "}
         <code>{state.command.replace("SUBCOMMAND", "up")}</code>
-      </Empty>
+      </EmptyState>
     );
-  if (state.cluster === undefined) return <Empty>Waiting for the market …</Empty>;
+  if (state.cluster === undefined) return <EmptyState>Waiting for the market …</EmptyState>;
   return <ClusterView state={state} actions={actions} cluster={state.cluster} />;
 }

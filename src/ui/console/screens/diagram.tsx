@@ -8,7 +8,7 @@ import type { ClusterStatus } from "../../../protocol/process.ts";
 import type { ProcessRow } from "../../model/majority.ts";
 import { formatInteger } from "../../shared/format.ts";
 
-export function stateText(row: ProcessRow, { leader, term }: ClusterStatus): string {
+export function processStateText(row: ProcessRow, { leader, term }: ClusterStatus): string {
   if (row.life !== "ready") return row.life;
   if (row.silent) return "no answer";
   if (row.name === leader) return term > 0 ? `leads, term ${term}` : "leads";
@@ -18,7 +18,10 @@ export function stateText(row: ProcessRow, { leader, term }: ClusterStatus): str
 }
 
 /** The CSS class that gives a process its colour and shape in the diagram. */
-export function toneOf(row: ProcessRow, cluster: ClusterStatus): "leader" | "good" | "odd" | "bad" {
+export function processStyleClass(
+  row: ProcessRow,
+  cluster: ClusterStatus,
+): "leader" | "good" | "odd" | "bad" {
   if (row.life === "paused" || row.life === "down" || row.life === "failed") return "bad";
   if (row.life === "starting" || row.silent || row.state === "recovering" || row.diskFull) return "odd";
   return row.name === cluster.leader ? "leader" : "good";
@@ -35,7 +38,7 @@ export function linkState(a: ProcessRow, b: ProcessRow, { links }: ClusterStatus
 }
 
 /** The horizontal centre of column `i` out of `count` equal columns, as a percentage of the total width. */
-export const centre = (i: number, count: number): number => ((i + 0.5) * 100) / count;
+export const columnCentrePercent = (i: number, count: number): number => ((i + 0.5) * 100) / count;
 
 /** A replica's position in the log, as a percentage of the most advanced replica's position. */
 function progressPercent({ position = 0 }: ProcessRow, newest: number): number {
@@ -50,16 +53,16 @@ export function ProcessNode(props: {
 }): JSX.Element {
   const { row, cluster, children } = props;
   return (
-    <div class={`node ${toneOf(row, cluster)}`}>
+    <div class={`node ${processStyleClass(row, cluster)}`}>
       <b>{row.name}</b>
-      <span>{stateText(row, cluster)}</span>
+      <span>{processStateText(row, cluster)}</span>
       {children}
     </div>
   );
 }
 
 /** An SVG that stretches to fill its container, so that its paths can use percentages as coordinates. */
-export function Lines({ children }: { children: ComponentChildren }): JSX.Element {
+export function StretchedSvg({ children }: { children: ComponentChildren }): JSX.Element {
   return (
     <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
       {children}
@@ -67,7 +70,7 @@ export function Lines({ children }: { children: ComponentChildren }): JSX.Elemen
   );
 }
 
-function Position({ row, newest }: { row: ProcessRow; newest: number }): JSX.Element {
+function ReplicationProgressBar({ row, newest }: { row: ProcessRow; newest: number }): JSX.Element {
   const { position } = row;
   const behind = newest - (position ?? 0);
   const progress =
@@ -99,7 +102,7 @@ export function Diagram({ cluster, flows }: { cluster: ClusterStatus; flows: boo
       {rows.map((each) => (
         <ProcessNode key={each.name} row={each} cluster={cluster}>
           {/* Recordings have no positions. */}
-          {each.role === "order" && newest > 0 && <Position row={each} newest={newest} />}
+          {each.role === "order" && newest > 0 && <ReplicationProgressBar row={each} newest={newest} />}
         </ProcessNode>
       ))}
     </div>
@@ -108,13 +111,19 @@ export function Diagram({ cluster, flows }: { cluster: ClusterStatus; flows: boo
     if (leader === undefined) return null;
     const state = linkState(other, leader, cluster);
     const isMoving = flows && state === "works" && other.role === "frontend";
-    const [from, to] = [centre(i, others.length), centre(leaderAt, replicas.length)];
+    const [from, to] = [
+      columnCentrePercent(i, others.length),
+      columnCentrePercent(leaderAt, replicas.length),
+    ];
     const path = `M${from},0 C${from},50 ${to},50 ${to},100`;
     return <path key={other.name} d={path} class={`link ${state}${isMoving ? " flows" : ""}`} />;
   });
   const between = replicas.flatMap((a, i) =>
     replicas.slice(i + 1).map((b, j) => {
-      const [from, to] = [centre(i, replicas.length), centre(i + 1 + j, replicas.length)];
+      const [from, to] = [
+        columnCentrePercent(i, replicas.length),
+        columnCentrePercent(i + 1 + j, replicas.length),
+      ];
       const depth = 60 + 60 * j;
       const isMoving = flows && (a === leader || b === leader);
       const state = linkState(a, b, cluster);
@@ -131,9 +140,9 @@ export function Diagram({ cluster, flows }: { cluster: ClusterStatus; flows: boo
   return (
     <div class="diagram" aria-hidden="true">
       {row(others)}
-      <Lines>{toLeader}</Lines>
+      <StretchedSvg>{toLeader}</StretchedSvg>
       {row(replicas)}
-      {replicas.length > 1 && <Lines>{between}</Lines>}
+      {replicas.length > 1 && <StretchedSvg>{between}</StretchedSvg>}
     </div>
   );
 }

@@ -14,7 +14,7 @@ interface LessonProps extends ScreenProps {
   readonly reload: () => void;
 }
 
-function Prediction(props: {
+function PredictionQuestion(props: {
   readonly lesson: LessonText;
   readonly number: number;
   readonly predicted: number | undefined;
@@ -61,7 +61,7 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
     >
       <p>{lesson.promise}</p>
       <p class="attack">{lesson.attack}</p>
-      <Prediction
+      <PredictionQuestion
         lesson={lesson}
         number={number}
         predicted={predicted}

@@ -4,15 +4,15 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { explainOrderDelay, type OrderTrace, slowMs } from "../../model/trace.ts";
-import { formatDuration, formatInteger, plural, timeOfDay } from "../../shared/format.ts";
-import { money, type Order, useLoaded } from "../../shared/market-data.ts";
-import { Empty, LinkButton, type ScreenProps, Section, Table } from "../../shared/parts.tsx";
+import { explainOrderDelay, type OrderTrace, slowOrderMs } from "../../model/trace.ts";
+import { formatDuration, formatInteger, formatTimeOfDay, plural } from "../../shared/format.ts";
+import { formatMoney, type Order, useLoaded } from "../../shared/market-data.ts";
+import { EmptyState, LinkButton, type ScreenProps, Section, Table } from "../../shared/parts.tsx";
 import { eventRows } from "./timeline-screen.tsx";
 
 const listedOrdersMax = 30;
 
-function Search({ actions }: ScreenProps): JSX.Element {
+function OrderNumberSearch({ actions }: ScreenProps): JSX.Element {
   const [number, setNumber] = useState("");
   return (
     <form
@@ -40,11 +40,11 @@ function SlowestOrders(props: ScreenProps): JSX.Element {
   const { state, actions } = props;
   const orders = state.orders.toSorted((a, b) => b.tookMs - a.tookMs).slice(0, listedOrdersMax);
   return (
-    <Section title="Orders that clients waited for longest" aside={<Search {...props} />}>
+    <Section title="Orders that clients waited for longest" aside={<OrderNumberSearch {...props} />}>
       {orders.length === 0 ? (
-        <Empty>
+        <EmptyState>
           The console knows only clients of its own: buy something under Two buyers, or let shoppers run.
-        </Empty>
+        </EmptyState>
       ) : (
         <Table label="Orders" columns={["Order", "Waited", "At", "What", "Client"]}>
           {orders.map(({ number, tookMs, sentAt, item, quantity, by }) => (
@@ -52,8 +52,8 @@ function SlowestOrders(props: ScreenProps): JSX.Element {
               <th scope="row">
                 <LinkButton text={formatInteger(number)} click={() => actions.go(`/orders/${number}`)} />
               </th>
-              <td class={tookMs > slowMs ? "odd" : ""}>{formatDuration(tookMs)}</td>
-              <td>{timeOfDay(sentAt, false)}</td>
+              <td class={tookMs > slowOrderMs ? "odd" : ""}>{formatDuration(tookMs)}</td>
+              <td>{formatTimeOfDay(sentAt, false)}</td>
               <td>
                 {quantity} {item}
               </td>
@@ -66,28 +66,28 @@ function SlowestOrders(props: ScreenProps): JSX.Element {
   );
 }
 
-interface Step {
+interface TraceStep {
   readonly at: number;
   readonly text: string;
 }
 
 /** Describes the step in which the leader told the front-ends in `holders` to invalidate their cached items. */
-const leaseText = (holders: readonly string[]): string =>
+const invalidationStepText = (holders: readonly string[]): string =>
   holders.length === 1
     ? `It told ${holders[0]}, which held a lease, to drop the items from its cache`
     : `It told ${holders.join(" and ")}, which held leases, to drop the items from their caches`;
 
 /** The steps of an order's path through the cluster, in time order. */
-function stepsOf(trace: OrderTrace, frontends: readonly string[]): readonly Step[] {
+function orderTraceSteps(trace: OrderTrace, frontends: readonly string[]): readonly TraceStep[] {
   const { timing, entry, leader, holders, replicas, repeats, cancelled } = trace;
   const via = frontends.length === 1 ? `, to ${frontends[0]}` : "";
-  const steps: (Step | undefined)[] = [
+  const steps: (TraceStep | undefined)[] = [
     timing && { at: timing.sentAt, text: `${timing.by} sent it${via}` },
     entry && {
       at: entry.at,
       text: `${leader ?? "The leader"} appended it to the log, as entry ${formatInteger(entry.index)} in term ${entry.term}`,
     },
-    entry && holders.length > 0 ? { at: entry.at, text: leaseText(holders) } : undefined,
+    entry && holders.length > 0 ? { at: entry.at, text: invalidationStepText(holders) } : undefined,
     ...replicas.map(({ process, at }) => ({ at, text: `${process} reported it as on disk and applied` })),
     timing && {
       at: timing.sentAt + timing.tookMs,
@@ -112,8 +112,8 @@ function OrderTraceView(props: ScreenProps & { readonly number: string }): JSX.E
   );
   if (data === undefined)
     return (
-      <Section title={`Order ${number}`} aside={<Search {...props} />}>
-        <Empty>{failure || "Looking for it …"}</Empty>
+      <Section title={`Order ${number}`} aside={<OrderNumberSearch {...props} />}>
+        <EmptyState>{failure || "Looking for it …"}</EmptyState>
       </Section>
     );
   const order = data.order as Order;
@@ -122,10 +122,10 @@ function OrderTraceView(props: ScreenProps & { readonly number: string }): JSX.E
   const lines = order.lines.map(({ quantity, name }) => `${quantity} ${name}`).join(", ");
   return (
     <div class="stack">
-      <Section title={`Order ${number}`} aside={<Search {...props} />}>
+      <Section title={`Order ${number}`} aside={<OrderNumberSearch {...props} />}>
         <p>
           {order.type === "sell" ? "Sold to the market" : "Bought"}: {lines}, for{" "}
-          {money(order.total, order.currency)}. It is {order.status}.
+          {formatMoney(order.total, order.currency)}. It is {order.status}.
         </p>
         <p class="reason">{explainOrderDelay(data)}</p>
         <p>
@@ -137,9 +137,9 @@ function OrderTraceView(props: ScreenProps & { readonly number: string }): JSX.E
       </Section>
       <Section title="Where it went">
         <ol class="steps">
-          {stepsOf(data, frontends).map(({ at, text }) => (
+          {orderTraceSteps(data, frontends).map(({ at, text }) => (
             <li key={text}>
-              <time>{at === 0 ? "" : timeOfDay(at)}</time>
+              <time>{at === 0 ? "" : formatTimeOfDay(at)}</time>
               <span>{text}</span>
             </li>
           ))}

@@ -4,11 +4,11 @@
  */
 import type { JSX } from "preact";
 import { type PromiseName, type PromiseVerdict, promiseNames } from "../../model/frames.ts";
-import { timeOfDay } from "../../shared/format.ts";
+import { formatTimeOfDay } from "../../shared/format.ts";
 import { type ScreenProps, Section } from "../../shared/parts.tsx";
 import { ShopperControl } from "./shopper-control.tsx";
 
-const texts: Readonly<Record<PromiseName, readonly [string, string]>> = {
+const promiseDescriptions: Readonly<Record<PromiseName, readonly [string, string]>> = {
   durable: [
     "Durable",
     "An acknowledged order survives the death of every process, and the loss of a minority's disks.",
@@ -35,7 +35,7 @@ interface VerdictProps {
 
 function VerdictView({ promise, now, isShopping }: VerdictProps): JSX.Element {
   const { name, verdict, evidence, judgedAt, history } = promise;
-  const [title, text] = texts[name];
+  const [title, text] = promiseDescriptions[name];
   const isOld = isShopping && judgedAt !== null && now - judgedAt > verdictStaleMs;
   return (
     <li class={`promise ${verdict}`}>
@@ -46,7 +46,7 @@ function VerdictView({ promise, now, isShopping }: VerdictProps): JSX.Element {
       <p>{text}</p>
       <p class="muted">
         {evidence}
-        {judgedAt !== null && `, last judged at ${timeOfDay(judgedAt, false)}`}
+        {judgedAt !== null && `, last judged at ${formatTimeOfDay(judgedAt, false)}`}
       </p>
       {isOld && <p class="failure">This verdict is old: the shoppers wait for answers from the market.</p>}
       {history !== undefined && (

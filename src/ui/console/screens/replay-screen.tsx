@@ -1,22 +1,33 @@
 /** Replays a market's history, with the same cluster diagram as the live view. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { marksOf } from "../../model/chart.ts";
-import { clusterAfter, failuresIn, orderRates, type Recording } from "../../model/recording.ts";
-import { formatInteger, formatRate, timeOfDay } from "../../shared/format.ts";
+import { chartMarks } from "../../model/chart.ts";
+import {
+  clusterAfterEvents,
+  failureEventIndexes,
+  orderRates,
+  type Recording,
+} from "../../model/recording.ts";
+import { formatInteger, formatRate, formatTimeOfDay } from "../../shared/format.ts";
 import { useLoaded } from "../../shared/market-data.ts";
-import { ActionButton, Empty, type ScreenProps, Section, StaleDataWarning } from "../../shared/parts.tsx";
+import {
+  ActionButton,
+  EmptyState,
+  type ScreenProps,
+  Section,
+  StaleDataWarning,
+} from "../../shared/parts.tsx";
 import { saveFile } from "../../shared/save-file.ts";
 import { Chart } from "./chart.tsx";
 import { ClusterView } from "./cluster-screen.tsx";
 import { eventRows } from "./timeline-screen.tsx";
 
-const eventsShown = 60;
+const shownEventsMax = 60;
 
-const dateOf = (at: number): string => new Date(at).toLocaleDateString("en", { dateStyle: "medium" });
+const formatDate = (at: number): string => new Date(at).toLocaleDateString("en", { dateStyle: "medium" });
 
 /** Charts the order rate over the whole recording, and marks the selected time. */
-function Orders(props: {
+function OrderRateChart(props: {
   readonly recording: Recording;
   readonly count: Recording["counts"][number];
 }): JSX.Element {
@@ -37,7 +48,7 @@ function Orders(props: {
         write={formatRate}
         samples={rates}
         everyMs={(recording.orders[1]?.at ?? 0) - (recording.orders[0]?.at ?? 0)}
-        marks={marksOf(events)}
+        marks={chartMarks(events)}
         window={window}
         pointed={at}
       />
@@ -51,15 +62,15 @@ export function Replay(props: ScreenProps & { readonly recording: Recording }): 
   const [chosen, setCount] = useState<number>();
   const count = chosen ?? events.length;
   const current = events[count - 1];
-  if (current === undefined) return <Empty>The logs have no events.</Empty>;
-  const failures = failuresIn(events).map((place) => place + 1);
+  if (current === undefined) return <EmptyState>The logs have no events.</EmptyState>;
+  const failures = failureEventIndexes(events).map((place) => place + 1);
   const before = failures.findLast((place) => place < count);
   const after = failures.find((place) => place > count);
   const counted = recording.counts[count - 1];
-  const cluster = clusterAfter(recording, count);
+  const cluster = clusterAfterEvents(recording, count);
   return (
     <div class="stack">
-      <Section title={`${dateOf(current.at)}, ${timeOfDay(current.at)}`}>
+      <Section title={`${formatDate(current.at)}, ${formatTimeOfDay(current.at)}`}>
         <input
           type="range"
           class="time"
@@ -67,7 +78,7 @@ export function Replay(props: ScreenProps & { readonly recording: Recording }): 
           max={events.length}
           value={count}
           aria-label="Time"
-          aria-valuetext={timeOfDay(current.at)}
+          aria-valuetext={formatTimeOfDay(current.at)}
           onInput={(event) => setCount(event.currentTarget.valueAsNumber)}
         />
         <div class="row">
@@ -96,7 +107,7 @@ export function Replay(props: ScreenProps & { readonly recording: Recording }): 
         </div>
       </Section>
       {counted !== undefined && recording.orders.length > 1 && (
-        <Orders recording={recording} count={counted} />
+        <OrderRateChart recording={recording} count={counted} />
       )}
       <ClusterView
         actions={actions}
@@ -106,7 +117,7 @@ export function Replay(props: ScreenProps & { readonly recording: Recording }): 
       />
       <Section title="Events until then">
         <ol class="events" tabIndex={0} aria-label="Events, newest first">
-          {eventRows(events.slice(Math.max(0, count - eventsShown), count).toReversed())}
+          {eventRows(events.slice(Math.max(0, count - shownEventsMax), count).toReversed())}
         </ol>
       </Section>
     </div>
@@ -119,7 +130,7 @@ export function ReplayScreen(props: ScreenProps): JSX.Element {
     "recording",
     async () => (await actions.ask("recording")) as Recording,
   );
-  if (data === undefined) return <Empty>{failure || "Reading the logs …"}</Empty>;
+  if (data === undefined) return <EmptyState>{failure || "Reading the logs …"}</EmptyState>;
   const save = async (): Promise<void> => {
     const { html } = (await actions.ask("recording-file")) as { readonly html: string };
     saveFile(`bazaar-${data.market}.html`, new Blob([html], { type: "text/html" }));

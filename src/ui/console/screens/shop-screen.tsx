@@ -5,18 +5,18 @@ import { useState } from "preact/hooks";
 import { type ApiError, plainMessage } from "../../model/plain-message.ts";
 import { formatDuration, formatInteger, plural } from "../../shared/format.ts";
 import {
-  dataOf,
+  formatMoney,
   type Hold,
-  hasOneStock,
+  hasSimpleStock,
   type Item,
   loadItems,
-  money,
   type Order,
+  unwrapReply,
   useLoaded,
 } from "../../shared/market-data.ts";
 import {
   ActionButton,
-  Empty,
+  EmptyState,
   LinkButton,
   MissingPermission,
   type ScreenProps,
@@ -28,28 +28,28 @@ import { QueuesNote } from "../../shared/queues-note.tsx";
 
 const refreshMs = 2_000;
 const holdSeconds = 300;
-const resultsShown = 6;
-const triesMax = 5;
+const shownResultsMax = 6;
+const stockChangeRetriesMax = 5;
 
-interface Result {
+interface BuyerActionResult {
   readonly isGood: boolean;
   readonly text: string;
   readonly order?: number;
 }
 
-type Results = Readonly<Record<Buyer, readonly Result[]>>;
+type ResultsByBuyer = Readonly<Record<Buyer, readonly BuyerActionResult[]>>;
 const buyers = ["Ana", "Ben"] as const;
 type Buyer = (typeof buyers)[number];
 
-interface WindowProps extends ScreenProps {
+interface BuyerWindowProps extends ScreenProps {
   readonly buyer: Buyer;
   readonly item: Item;
-  readonly results: readonly Result[];
+  readonly results: readonly BuyerActionResult[];
   readonly buy: () => Promise<void>;
-  readonly tell: (result: Result) => void;
+  readonly tell: (result: BuyerActionResult) => void;
 }
 
-function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: WindowProps): JSX.Element {
+function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: BuyerWindowProps): JSX.Element {
   const [hold, setHold] = useState<Hold>();
   const mayBuy = state.rights.control;
   const reserve = async (): Promise<void> => {
@@ -57,15 +57,15 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: Window
     const requested = { name: item.name, quantity: 1, expiresIn: holdSeconds, customer: buyer };
     const reply = await actions.market("POST", "holds", requested);
     if (reply.status === 200) {
-      setHold(dataOf<Hold>(reply));
+      setHold(unwrapReply<Hold>(reply));
       tell({ isGood: true, text: `reserved for ${holdSeconds / 60} minutes` });
-    } else tell({ isGood: false, text: messageOf(reply.body) });
+    } else tell({ isGood: false, text: replyErrorMessage(reply.body) });
   };
   const pay = async (): Promise<void> => {
     const reply = await actions.market("POST", `holds/${hold?.id}/confirm`);
     setHold(undefined);
-    if (reply.status !== 200) return tell({ isGood: false, text: messageOf(reply.body) });
-    const { number } = dataOf<Order>(reply);
+    if (reply.status !== 200) return tell({ isGood: false, text: replyErrorMessage(reply.body) });
+    const { number } = unwrapReply<Order>(reply);
     tell({ isGood: true, text: "paid", order: number });
   };
   const letGo = async (): Promise<void> => {
@@ -76,7 +76,7 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: Window
   return (
     <section class="card buyer" aria-label={`${buyer}'s window`}>
       <h2>{buyer}'s window</h2>
-      <p class="price">{money(item.price, item.currency)}</p>
+      <p class="price">{formatMoney(item.price, item.currency)}</p>
       <p>{item.quantity === 0 ? "Sold out" : `${formatInteger(item.quantity)} left`}</p>
       <div class="remedy">
         {hold === undefined ? (
@@ -107,7 +107,7 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: Window
   );
 }
 
-const messageOf = (body: unknown): string =>
+const replyErrorMessage = (body: unknown): string =>
   plainMessage((body as { error?: ApiError } | null)?.error ?? { message: "The market did not answer." });
 
 /** The units that the "Leave only one" button removed from stock, remembered so that they can be put back. */
@@ -122,24 +122,28 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
   const { resource, rights } = state;
   const [chosen, setChosen] = useState<string>();
   const [removed, setRemoved] = useState<RemovedStock>();
-  const [results, setResults] = useState<Results>({ Ana: [], Ben: [] });
+  const [results, setResults] = useState<ResultsByBuyer>({ Ana: [], Ben: [] });
   const { data: items, failure, reload } = useLoaded(resource, () => loadItems(actions, resource), refreshMs);
   const item = items?.find(({ name }) => name === chosen) ?? items?.[0];
   if (item === undefined)
-    return <Empty>{failure || (items === undefined ? "Loading …" : "The market has no items yet.")}</Empty>;
-  const tell = (buyer: Buyer, result: Result): void => {
-    setResults((before) => ({ ...before, [buyer]: [result, ...before[buyer]].slice(0, resultsShown) }));
+    return (
+      <EmptyState>
+        {failure || (items === undefined ? "Loading …" : "The market has no items yet.")}
+      </EmptyState>
+    );
+  const tell = (buyer: Buyer, result: BuyerActionResult): void => {
+    setResults((before) => ({ ...before, [buyer]: [result, ...before[buyer]].slice(0, shownResultsMax) }));
     reload();
   };
   const buy = async (buyer: Buyer): Promise<void> => {
     actions.confirmSimulation();
     const reply = await actions.market("POST", "orders", { name: item.name, quantity: 1, customer: buyer });
-    if (reply.status !== 200) return tell(buyer, { isGood: false, text: messageOf(reply.body) });
-    const { number } = dataOf<Order>(reply);
+    if (reply.status !== 200) return tell(buyer, { isGood: false, text: replyErrorMessage(reply.body) });
+    const { number } = unwrapReply<Order>(reply);
     tell(buyer, { isGood: true, text: `bought in ${formatDuration(reply.tookMs)}`, order: number });
   };
   const restock = async (id: number, delta: number): Promise<void> => {
-    dataOf(await actions.market("PATCH", `${resource}/${id}`, { delta }));
+    unwrapReply(await actions.market("PATCH", `${resource}/${id}`, { delta }));
     reload();
   };
   const leaveOne = async (): Promise<void> => {
@@ -151,8 +155,8 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
       if (quantity === 0) return reload();
       const reply = await actions.market("PATCH", `${resource}/${id}`, { delta: -quantity });
       // A 409 means that somebody bought units since the stock was read.
-      if (reply.status === 409 && tries < triesMax) continue;
-      dataOf(reply);
+      if (reply.status === 409 && tries < stockChangeRetriesMax) continue;
+      unwrapReply(reply);
       if (quantity > 0) setRemoved({ id, name, quantity });
       return reload();
     }
@@ -175,7 +179,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
           />
           <ActionButton
             label="Leave only one"
-            disabled={!rights.control || !hasOneStock(item)}
+            disabled={!rights.control || !hasSimpleStock(item)}
             run={leaveOne}
           />
           {removed !== undefined && (

@@ -1,9 +1,9 @@
 /** The panel that starts and stops the simulated shoppers, which buy, sell and verify every answer at a modest rate. */
 import type { JSX } from "preact";
 import { formatInteger } from "../../shared/format.ts";
-import { ActionButton, Command, type ScreenProps, Section } from "../../shared/parts.tsx";
+import { ActionButton, type ScreenProps, Section, ShellCommands } from "../../shared/parts.tsx";
 
-const usualRate = 20;
+const shopperRoundsPerSecond = 20;
 
 export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
   const { shoppers, rights, command, notice } = state;
@@ -12,7 +12,7 @@ export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
     return (
       <Section title="Shoppers">
         <p>Let clients shop, and verify every answer:</p>
-        <Command lines={[command.replace("SUBCOMMAND", "shop --rate 20 --seconds 60")]} />
+        <ShellCommands lines={[command.replace("SUBCOMMAND", "shop --rate 20 --seconds 60")]} />
       </Section>
     );
   return (
@@ -28,7 +28,7 @@ export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
           kind={isRunning ? "plain" : "primary"}
           run={async () => {
             if (!isRunning) actions.confirmSimulation();
-            await actions.ask("lab/shoppers", { rate: isRunning ? 0 : usualRate });
+            await actions.ask("lab/shoppers", { rate: isRunning ? 0 : shopperRoundsPerSecond });
           }}
         />
       </div>

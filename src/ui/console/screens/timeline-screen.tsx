@@ -3,19 +3,19 @@
  */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { ShownEvent } from "../../model/frames.ts";
-import { plural, timeOfDay } from "../../shared/format.ts";
-import { Empty, type ScreenProps, Section, Select } from "../../shared/parts.tsx";
+import type { FormattedEvent } from "../../model/frames.ts";
+import { formatTimeOfDay, plural } from "../../shared/format.ts";
+import { EmptyState, type ScreenProps, Section, Select } from "../../shared/parts.tsx";
 import { Charts } from "./charts.tsx";
 
-const shownMax = 400;
+const shownEventsMax = 400;
 /** The event list counts as being at the top, and keeps updating, while it is scrolled by less than this. */
-const atTopPixels = 8;
+const scrollTopTolerancePixels = 8;
 
 /** Renders each event as an `<li>` with its time, process and text. */
 export function eventRows(
-  events: readonly ShownEvent[],
-  formatTime: (at: number) => string = timeOfDay,
+  events: readonly FormattedEvent[],
+  formatTime: (at: number) => string = formatTimeOfDay,
 ): readonly JSX.Element[] {
   return events.map(({ at, process, tone, text }) => (
     <li key={`${at} ${process} ${text}`} class={`event ${tone}`}>
@@ -41,7 +41,7 @@ export function TimelineScreen({ state }: ScreenProps): JSX.Element {
     setHidden(next);
   };
   const onScroll = (event: { readonly currentTarget: HTMLElement }): void => {
-    const isAtTop = event.currentTarget.scrollTop < atTopPixels;
+    const isAtTop = event.currentTarget.scrollTop < scrollTopTolerancePixels;
     if (isAtTop) setReadUntil(undefined);
     else if (readUntil === undefined) setReadUntil(state.events.at(-1)?.at);
   };
@@ -87,10 +87,10 @@ export function TimelineScreen({ state }: ScreenProps): JSX.Element {
           ))}
         </div>
         {shown.length === 0 ? (
-          <Empty>Nothing has happened yet. An idle market is silent.</Empty>
+          <EmptyState>Nothing has happened yet. An idle market is silent.</EmptyState>
         ) : (
           <ol class="events" tabIndex={0} aria-label="Events, newest first" onScroll={onScroll}>
-            {eventRows(shown.slice(-shownMax).toReversed())}
+            {eventRows(shown.slice(-shownEventsMax).toReversed())}
           </ol>
         )}
       </Section>

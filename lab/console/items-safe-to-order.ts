@@ -11,20 +11,20 @@ import { itemsWithoutQueue } from "../../src/ui/model/sales.ts";
 const requestTimeoutMs = 5_000;
 const itemsMax = 100;
 
-export interface SpareItems {
+export interface ItemsSafeToOrder {
   /** The first `itemsMax` items that may be ordered. */
   readonly items: readonly Item[];
   /** Whether other items were left out because buyers queue for them. */
   readonly hasQueues: boolean;
 }
 
-export async function spareItems({
+export async function findItemsSafeToOrder({
   url,
   token,
 }: {
   readonly url: string;
   readonly token: string | undefined;
-}): Promise<SpareItems> {
+}): Promise<ItemsSafeToOrder> {
   const client = new BazaarClient({
     url,
     deadlineMs: requestTimeoutMs,

@@ -1,26 +1,26 @@
 /** Reads the orders that are still to ship, and finds the shelves that have their units. */
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
-import { onHand, stocksOf } from "../../../market/items/item-stock.ts";
+import { onHand, stockByLocation } from "../../../market/items/item-stock.ts";
 import type { ItemRow, OrderState } from "../../../market/tables/rows.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
-import { type OrderConditions, orderSelection } from "./order-conditions.ts";
+import { type OrderConditions, toOrderSelection } from "./order-conditions.ts";
 
-type Part = PackingOrder["parts"][number];
+type PackingPart = PackingOrder["parts"][number];
 
-export const openOrders = (reads: TableReads, conditions: OrderConditions) =>
-  reads.orders(orderSelection({ ...conditions, fulfillment: ["unfulfilled", "partial"] }));
+export const readUnshippedOrders = (reads: TableReads, conditions: OrderConditions) =>
+  reads.orders(toOrderSelection({ ...conditions, fulfillment: ["unfulfilled", "partial"] }));
 
 /**
  * Decides from which location to pick each unit of a list of orders. Normally that is the location where the unit is
  * booked. If other parcels have already taken that location's units, another location supplies them.
  */
-export class Picker {
+export class StockPicker {
   readonly #reads: TableReads;
   /**
    * For each item, the locations whose shelf differs from what is booked there, with how many more units each can
    * supply.
    */
-  readonly #shelves = new Map<
+  readonly #shelvesByItem = new Map<
     number,
     { readonly location: string; readonly isShort: boolean; left: number }[]
   >();
@@ -34,23 +34,24 @@ export class Picker {
     const orders = states.map(packingOrder);
     const ids = orders.flatMap(({ lines, parts }) => [...lines, ...parts].map(({ id }) => id));
     const items = await this.#reads.itemsWithIds(new Set(ids));
-    for (const item of items.values()) if (item.places && !this.#shelves.has(item.id)) this.#survey(item);
-    for (const order of orders) order.parts = order.parts.flatMap((part) => this.#locate(part));
+    for (const item of items.values())
+      if (item.places && !this.#shelvesByItem.has(item.id)) this.#recordShelves(item);
+    for (const order of orders) order.parts = order.parts.flatMap((part) => this.#assignLocations(part));
     return { orders, items };
   }
 
-  #survey(item: ItemRow): void {
-    const shelves = stocksOf(item).flatMap((stock) => {
+  #recordShelves(item: ItemRow): void {
+    const shelves = stockByLocation(item).flatMap((stock) => {
       const { location, displaced = 0 } = stock;
       return displaced === 0
         ? []
         : { location, isShort: displaced < 0, left: displaced < 0 ? onHand(stock) : displaced };
     });
-    this.#shelves.set(item.id, shelves);
+    this.#shelvesByItem.set(item.id, shelves);
   }
 
-  #locate(part: Part): readonly Part[] {
-    const shelves = this.#shelves.get(part.id) ?? [];
+  #assignLocations(part: PackingPart): readonly PackingPart[] {
+    const shelves = this.#shelvesByItem.get(part.id) ?? [];
     const own = shelves.find(({ location }) => location === part.location);
     if (!own?.isShort) return [part];
     let missing = part.quantity;

@@ -2,21 +2,21 @@
  * Retries reads, to distinguish a permanently unreadable object (as on a bad sector) from a transient error and from a
  * storage outage.
  */
-import { getIfPresent, keysOf, type MarketObjects } from "../objects/objects.ts";
+import { getIfPresent, listKeys, type MarketObjects } from "../objects/objects.ts";
 
-const attempts = 3;
+const readAttempts = 3;
 
 /**
  * Calls `read` up to three times, and returns its first truthy result, or `undefined` if there is none. Throws if the
  * whole storage is failing. If `read` throws while the rest of the storage works, the error is passed to `onFailure`,
  * which may rethrow it.
  */
-export async function persistentRead<Result>(
+export async function readWithRetries<Result>(
   objects: MarketObjects,
   read: () => Promise<Result>,
   onFailure?: (error: unknown) => void,
 ): Promise<Result | undefined> {
-  for (let attempt = 0; attempt < attempts; attempt++) {
+  for (let attempt = 0; attempt < readAttempts; attempt++) {
     try {
       const result = await read();
       if (result) return result;
@@ -24,7 +24,7 @@ export async function persistentRead<Result>(
       // Check that the rest of the storage works. Besides listing, read a key that does not exist, because a storage
       // may refuse all reads while listing still works.
       await getIfPresent(objects, "probe");
-      await keysOf(objects, "copies/");
+      await listKeys(objects, "copies/");
       onFailure?.(error);
     }
   }

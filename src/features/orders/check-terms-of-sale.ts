@@ -40,7 +40,7 @@ export interface TermsRequest {
 type Refusal = OneOf<typeof termsRefusals>;
 
 /** Returns a refusal if any terms of sale forbid the line. */
-export function termsRefusal(market: Market, request: TermsRequest, line: number): Refusal | undefined {
+export function checkTermsOfSale(market: Market, request: TermsRequest, line: number): Refusal | undefined {
   const taken = request.lines[line] as OrderLine;
   const { id, name } = itemWithId(market, taken.id);
   for (const subject of limitSubjectsOf(market, taken)) {
@@ -53,7 +53,7 @@ export function termsRefusal(market: Market, request: TermsRequest, line: number
       const dates = { ...(from !== undefined && { from }), ...(until !== undefined && { until }) };
       return { reason: "not-on-sale", line, id, name, ...dates };
     }
-    const refusal = limitRefusal(market, request, line, subject);
+    const refusal = checkPurchaseLimits(market, request, line, subject);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
@@ -78,7 +78,7 @@ function isEvenExchange(market: Market, { lines, basket }: TermsRequest, item: I
   return unitsIn(lines) <= unitsIn(basket.returned);
 }
 
-function limitRefusal(
+function checkPurchaseLimits(
   market: Market,
   { customer, lines, basket }: TermsRequest,
   line: number,

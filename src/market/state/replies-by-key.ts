@@ -8,23 +8,23 @@ import type { StoredReply } from "./reply.ts";
  */
 export const firstWord = (key: Hash128): number => key[0] | 0;
 
-export const hasKey = ({ id }: StoredReply, key: Hash128): boolean =>
+export const isStoredUnderKey = ({ id }: StoredReply, key: Hash128): boolean =>
   id.kind === "key" && equalHash(id.key, key);
 
-export class KeyAnswers {
-  readonly #byWord = new Map<number, StoredReply[]>();
+export class RepliesByKey {
+  readonly #byFirstWord = new Map<number, StoredReply[]>();
 
   /** Returns the reply that was stored last under this idempotency key. */
   get(key: Hash128): StoredReply | undefined {
-    return this.#byWord.get(firstWord(key))?.findLast((answer) => hasKey(answer, key));
+    return this.#byFirstWord.get(firstWord(key))?.findLast((answer) => isStoredUnderKey(answer, key));
   }
 
   /** Stores a reply under its idempotency key. Replies that belong to a session are ignored. */
   add(answer: StoredReply): void {
     if (answer.id.kind !== "key") return;
     const word = firstWord(answer.id.key);
-    const others = this.#byWord.get(word);
-    if (others === undefined) this.#byWord.set(word, [answer]);
+    const others = this.#byFirstWord.get(word);
+    if (others === undefined) this.#byFirstWord.set(word, [answer]);
     else others.push(answer);
   }
 }

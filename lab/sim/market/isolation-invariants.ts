@@ -8,8 +8,8 @@ import type { Network } from "../machines/network.ts";
 import type { OrderReplica } from "./order-replica.ts";
 
 /** The time within which an isolated leader must step down, counted from the arrival of the last message in flight. */
-const stepsDownMs = 1_000;
-const quietMs = 500;
+const stepDownWithinMs = 1_000;
+const termSettlesAfterMs = 500;
 
 interface Isolation {
   readonly since: number;
@@ -22,17 +22,17 @@ interface Isolation {
   term: number | undefined;
 }
 
-export class IsolationRules {
+export class IsolationInvariants {
   readonly #network: Network;
   readonly #replicas: readonly OrderReplica[];
-  readonly #broken: (error: Error) => void;
+  readonly #reportViolation: (error: Error) => void;
   readonly #withoutMajority = new Map<OrderReplica, Isolation>();
-  readonly #deaf = new Map<OrderReplica, Isolation>();
+  readonly #receivingNothing = new Map<OrderReplica, Isolation>();
 
   constructor(network: Network, replicas: readonly OrderReplica[], broken: (error: Error) => void) {
     this.#network = network;
     this.#replicas = replicas;
-    this.#broken = broken;
+    this.#reportViolation = broken;
   }
 
   /** Checks that no isolated replica still leads, or has increased its term. It must be called regularly. */
@@ -45,29 +45,34 @@ export class IsolationRules {
 
   #checkLeader(replica: OrderReplica): void {
     const answering = this.#replicas.filter(
-      (other) => other === replica || (this.#hears(replica, other) && this.#hears(other, replica)),
+      (other) =>
+        other === replica || (this.#canReceiveFrom(replica, other) && this.#canReceiveFrom(other, replica)),
     );
     const isCut = answering.length * 2 <= this.#replicas.length;
-    const isolation = this.#track(this.#withoutMajority, replica, isCut, stepsDownMs);
+    const isolation = this.#trackIsolation(this.#withoutMajority, replica, isCut, stepDownWithinMs);
     if (isolation === undefined || !replica.leads) return;
     const ms = Math.round(this.#network.schedule.now - isolation.since);
-    this.#broken(
+    this.#reportViolation(
       new Error(`${replica.process.name} still leads after ${ms} ms without a reachable majority`),
     );
   }
 
   #checkTerm(replica: OrderReplica): void {
-    const isDeaf = this.#replicas.every((other) => other === replica || !this.#hears(replica, other));
-    const isolation = this.#track(this.#deaf, replica, isDeaf, quietMs);
+    const isDeaf = this.#replicas.every(
+      (other) => other === replica || !this.#canReceiveFrom(replica, other),
+    );
+    const isolation = this.#trackIsolation(this.#receivingNothing, replica, isDeaf, termSettlesAfterMs);
     const term = replica.process.running?.status().term;
     if (isolation === undefined || term === undefined) return;
     isolation.term ??= term;
     if (term === isolation.term) return;
     const { name } = replica.process;
-    this.#broken(new Error(`${name} receives nothing, but went from term ${isolation.term} to ${term}`));
+    this.#reportViolation(
+      new Error(`${name} receives nothing, but went from term ${isolation.term} to ${term}`),
+    );
   }
 
-  #hears({ machine }: OrderReplica, from: OrderReplica): boolean {
+  #canReceiveFrom({ machine }: OrderReplica, from: OrderReplica): boolean {
     return !this.#network.isCut(from.machine, machine);
   }
 
@@ -75,19 +80,19 @@ export class IsolationRules {
    * Tracks how long the replica has been isolated. Returns the isolation's record once it has lasted without
    * interruption for `ms`, plus the time for messages in flight to arrive.
    */
-  #track(
+  #trackIsolation(
     of: Map<OrderReplica, Isolation>,
     replica: OrderReplica,
     isIsolated: boolean,
     ms: number,
   ): Isolation | undefined {
     const { machine } = replica;
-    const { schedule, slowestMs, heals } = this.#network;
+    const { schedule, slowestMs, healCount: heals } = this.#network;
     if (!isIsolated || !machine.isRunning || machine.isPaused) {
       of.delete(replica);
       return undefined;
     }
-    const mark = `${heals} ${machine.generation} ${machine.pauses}`;
+    const mark = `${heals} ${machine.generation} ${machine.pauseCount}`;
     const before = of.get(replica);
     if (before?.mark === mark) return schedule.now - before.since > slowestMs + ms ? before : undefined;
     of.set(replica, { since: schedule.now, mark, term: undefined });

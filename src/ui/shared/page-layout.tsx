@@ -2,14 +2,14 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
-export interface Area {
+export interface NavigationGroup {
   readonly title: string;
   readonly links: readonly { readonly href: string; readonly title: string; readonly isCurrent: boolean }[];
 }
 
-export function Frame(props: {
+export function PageLayout(props: {
   readonly market: string;
-  readonly areas: readonly Area[];
+  readonly areas: readonly NavigationGroup[];
   /** Content shown in the header after the market's name, such as its health or the sign-out button. */
   readonly status: ComponentChildren;
   readonly children?: ComponentChildren;
@@ -66,7 +66,7 @@ function skipToContent(event: MouseEvent): void {
 /**
  * Scrolls to the top and focuses the main content, as a page load would. Call it after navigating to another screen.
  */
-export function startAtTop(): void {
+export function resetScrollAndFocus(): void {
   scrollTo(0, 0);
   document.getElementById("main")?.focus({ preventScroll: true });
 }

@@ -16,12 +16,17 @@ import type { Item } from "./catalog.ts";
 import type { Hold, Model } from "./model.ts";
 
 /** One random generator per field of `T`. A new field fails the type check until it has a generator. */
-type FieldDraws<T> = { readonly [Name in keyof T]-?: () => Exclude<T[Name], undefined> };
+type FieldGenerators<T> = { readonly [Name in keyof T]-?: () => Exclude<T[Name], undefined> };
 
 /**
  * Creates the random generators for one run. `server` is the shop's API key, which may sell but lacks the admin scope.
  */
-export function createDraws(random: Random, model: Model, market: Market, server: NonNullable<Actor["key"]>) {
+export function createRandomFields(
+  random: Random,
+  model: Model,
+  market: Market,
+  server: NonNullable<Actor["key"]>,
+) {
   const between = (low: number, high: number): number => integerBetween(random, low, high);
   const chance = (share: number): boolean => random() < share;
   const pick = <T>(values: readonly T[]): T | undefined => values[between(0, values.length - 1)];
@@ -31,7 +36,7 @@ export function createDraws(random: Random, model: Model, market: Market, server
   const orNull = <T>(share: number, value: T): T | null => (chance(share) ? null : value);
 
   /** Generates an object with one or two random fields. Fields named in `favoured` are picked more often. */
-  function someFields<T>(draws: FieldDraws<T>, ...favoured: readonly (keyof T)[]): T {
+  function someFields<T>(draws: FieldGenerators<T>, ...favoured: readonly (keyof T)[]): T {
     const names = Array.from({ length: between(1, 2) }, () =>
       oneOf(...(Object.keys(draws) as (keyof T)[]), ...favoured),
     );
@@ -151,4 +156,4 @@ export function createDraws(random: Random, model: Model, market: Market, server
   };
 }
 
-export type Draws = ReturnType<typeof createDraws>;
+export type RandomFields = ReturnType<typeof createRandomFields>;

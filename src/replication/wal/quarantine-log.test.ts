@@ -13,9 +13,15 @@ import { CrashFiles } from "./doubles/crash-files.ts";
 import { isFormatted } from "./format-record.ts";
 import { nextIncarnation } from "./incarnation.ts";
 import { LogDirectory } from "./log-directory.ts";
-import { check, identity, LogModel, open, write } from "./model.test-support.ts";
+import {
+  assertLogMatchesModel,
+  LogModel,
+  openTestWal,
+  testIdentity,
+  writeToLogAndModel,
+} from "./model.test-support.ts";
+import { formatRecovering, quarantineLog } from "./quarantine-log.ts";
 import { segmentName } from "./segment-format.ts";
-import { formatRecovering, setAside } from "./set-aside.ts";
 import { WriteAheadLog } from "./write-ahead-log.ts";
 
 const dir = "/replica/log";
@@ -25,12 +31,13 @@ const wallClockMs = 1_700_000_000_000;
 const random = seededRandom(1);
 
 /** Creates a simulated disk with a log whose first segment has a flipped bit. */
-async function damaged(seed: number): Promise<CrashFiles> {
+async function diskWithDamagedLog(seed: number): Promise<CrashFiles> {
   const files = new CrashFiles(seededRandom(seed));
-  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
-  const { wal } = await open(files, dir, segmentBytes);
+  await WriteAheadLog.format(new LogDirectory(dir, files), testIdentity, { segmentBytes });
+  const { wal } = await openTestWal(files, dir, segmentBytes);
   const model = new LogModel();
-  for (let i = 1; i <= 12; i++) await write(wal, model, { from: i, count: 1, term: 2, bytes: 300, vote: 1 });
+  for (let i = 1; i <= 12; i++)
+    await writeToLogAndModel(wal, model, { from: i, count: 1, term: 2, bytes: 300, vote: 1 });
   await nextIncarnation(new LogDirectory(dir, files));
   await wal.close();
   const bytes = files.bytes(join(dir, segmentName(1)));
@@ -41,61 +48,69 @@ async function damaged(seed: number): Promise<CrashFiles> {
 /**
  * Imitates a replica's startup: if the log is missing or damaged, quarantines it and creates an empty, recovering one.
  */
-async function begin(files: CrashFiles): Promise<void> {
+async function simulateStartup(files: CrashFiles): Promise<void> {
   try {
     if (await isFormatted(new LogDirectory(dir, files))) {
-      const { wal } = await open(files, dir, segmentBytes);
+      const { wal } = await openTestWal(files, dir, segmentBytes);
       await wal.close();
       return;
     }
   } catch (error) {
     assert.ok(error instanceof WalDamaged, `${error}`);
   }
-  await setAside(new LogDirectory(dir, files));
-  await formatRecovering(new LogDirectory(dir, files), identity, base, { random, segmentBytes, wallClockMs });
+  await quarantineLog(new LogDirectory(dir, files));
+  await formatRecovering(new LogDirectory(dir, files), testIdentity, base, {
+    random,
+    segmentBytes,
+    wallClockMs,
+  });
 }
 
 /**
  * Asserts that the log is empty, continues after `base`, accepts writes, and stays marked as recovering until
  * `clearRecovering`.
  */
-async function expectRecovering(files: CrashFiles): Promise<void> {
-  const first = await open(files, dir, segmentBytes);
+async function expectRecoveringLog(files: CrashFiles): Promise<void> {
+  const first = await openTestWal(files, dir, segmentBytes);
   const model = new LogModel();
   model.reset(base, { term: base.term, votedFor: undefined });
-  await check(first.wal, first.recovered, model);
+  await assertLogMatchesModel(first.wal, first.recovered, model);
   assert.equal(first.recovered.recovering, true);
   assert.ok((await nextIncarnation(new LogDirectory(dir, files))) >= wallClockMs);
-  await write(first.wal, model, { from: 41, count: 2, term: 5, bytes: 100, vote: 2 });
+  await writeToLogAndModel(first.wal, model, { from: 41, count: 2, term: 5, bytes: 100, vote: 2 });
   files.losePower();
-  const second = await open(files, dir, segmentBytes);
-  await check(second.wal, second.recovered, model);
+  const second = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(second.wal, second.recovered, model);
   assert.equal(second.recovered.recovering, true, "it says so until it is told");
   await second.wal.clearRecovering();
   files.losePower();
-  const third = await open(files, dir, segmentBytes);
-  await check(third.wal, third.recovered, model);
+  const third = await openTestWal(files, dir, segmentBytes);
+  await assertLogMatchesModel(third.wal, third.recovered, model);
   assert.equal(third.recovered.recovering, false);
   await third.wal.close();
 }
 
 test("each quarantined log is moved unchanged to a new numbered directory", async () => {
-  const files = await damaged(1);
+  const files = await diskWithDamagedLog(1);
   const whole = files.image();
-  assert.equal(await setAside(new LogDirectory(dir, files)), `${dir}.set-aside-1`);
+  assert.equal(await quarantineLog(new LogDirectory(dir, files)), `${dir}.set-aside-1`);
   assert.equal(await isFormatted(new LogDirectory(dir, files)), false);
   for (const [path, bytes] of whole) {
     assert.deepEqual(files.bytes(path.replace(dir, `${dir}.set-aside-1`)), bytes, "every byte is kept");
   }
-  assert.equal(await setAside(new LogDirectory(dir, files)), undefined, "there is nothing left to set aside");
-  await formatRecovering(new LogDirectory(dir, files), identity, zeroBase, { random, segmentBytes });
-  assert.equal(await setAside(new LogDirectory(dir, files)), `${dir}.set-aside-2`);
+  assert.equal(
+    await quarantineLog(new LogDirectory(dir, files)),
+    undefined,
+    "there is nothing left to set aside",
+  );
+  await formatRecovering(new LogDirectory(dir, files), testIdentity, zeroBase, { random, segmentBytes });
+  assert.equal(await quarantineLog(new LogDirectory(dir, files)), `${dir}.set-aside-2`);
 });
 
 test("a quarantined log stays quarantined after a power failure", async () => {
   for (let seed = 1; seed <= 10; seed++) {
-    const files = await damaged(seed);
-    await setAside(new LogDirectory(dir, files));
+    const files = await diskWithDamagedLog(seed);
+    await quarantineLog(new LogDirectory(dir, files));
     files.losePower();
     assert.equal(await isFormatted(new LogDirectory(dir, files)), false, `seed ${seed}`);
     assert.equal(await isFormatted(new LogDirectory(`${dir}.set-aside-1`, files)), true, `seed ${seed}`);
@@ -103,18 +118,18 @@ test("a quarantined log stays quarantined after a power failure", async () => {
 });
 
 test("a damaged log is replaced by an empty one that is marked as recovering and has a higher incarnation number", async () => {
-  const files = await damaged(1);
-  await begin(files);
-  await expectRecovering(files);
+  const files = await diskWithDamagedLog(1);
+  await simulateStartup(files);
+  await expectRecoveringLog(files);
 });
 
 test("a replacement log's incarnation number is above those of the quarantined logs, even if the clock was set back", async () => {
-  const files = await damaged(1);
-  await begin(files);
+  const files = await diskWithDamagedLog(1);
+  await simulateStartup(files);
   const before = await nextIncarnation(new LogDirectory(dir, files));
   assert.ok(before >= wallClockMs);
-  await setAside(new LogDirectory(dir, files));
-  await formatRecovering(new LogDirectory(dir, files), identity, base, {
+  await quarantineLog(new LogDirectory(dir, files));
+  await formatRecovering(new LogDirectory(dir, files), testIdentity, base, {
     random,
     segmentBytes,
     wallClockMs: wallClockMs - 1_000,
@@ -126,32 +141,32 @@ test("a replacement log's incarnation number is above those of the quarantined l
 });
 
 test("formatRecovering refuses a directory that still contains a log, even one without format.json", async () => {
-  const files = await damaged(1);
+  const files = await diskWithDamagedLog(1);
   const image = files.image();
   const again = () =>
-    formatRecovering(new LogDirectory(dir, files), identity, base, { random, segmentBytes, wallClockMs });
+    formatRecovering(new LogDirectory(dir, files), testIdentity, base, { random, segmentBytes, wallClockMs });
   await assert.rejects(again(), { code: "wrong-data" });
   files.restore(new Map([...image].filter(([path]) => !path.endsWith("format.json"))));
   await assert.rejects(again(), { code: "wrong-data" }, "a log that lost its format record holds entries");
-  assert.equal(await setAside(new LogDirectory(dir, files)), `${dir}.set-aside-1`);
+  assert.equal(await quarantineLog(new LogDirectory(dir, files)), `${dir}.set-aside-1`);
   await again();
-  await expectRecovering(files);
+  await expectRecoveringLog(files);
 });
 
 test("if a crash interrupts quarantining and replacing a damaged log, the next start completes it", async () => {
   let deaths = 0;
   for (let seed = 1; seed <= byDepth(1, 4); seed++) {
-    const files = await damaged(seed);
+    const files = await diskWithDamagedLog(seed);
     const image = files.image();
     for (let calls = 0; ; calls++) {
       files.restore(image);
       const died = files.dieAfter(calls).then(() => false);
-      const whole = await Promise.race([begin(files).then(() => true), died]);
+      const whole = await Promise.race([simulateStartup(files).then(() => true), died]);
       void files.dieAfter(Number.POSITIVE_INFINITY);
       if (seed % 2 === 0) files.losePower();
       else files.die();
-      await begin(files);
-      await expectRecovering(files);
+      await simulateStartup(files);
+      await expectRecoveringLog(files);
       const aside = [...files.image()].filter(([path]) => path.startsWith(`${dir}.set-aside-1/`));
       for (const [path, bytes] of image) {
         const kept = aside.find(([name]) => name === path.replace(dir, `${dir}.set-aside-1`));
@@ -169,17 +184,17 @@ test("if a crash interrupts quarantining and replacing a damaged log, the next s
 });
 
 test("after a crash during clearRecovering, the log is intact, and is marked either as recovering or as recovered", async () => {
-  const files = await damaged(1);
-  await begin(files);
+  const files = await diskWithDamagedLog(1);
+  await simulateStartup(files);
   const image = files.image();
   const seen = new Set<boolean>();
   for (let calls = 0; calls < 12; calls++) {
     files.restore(image);
-    const { wal } = await open(files, dir, segmentBytes);
+    const { wal } = await openTestWal(files, dir, segmentBytes);
     const died = files.dieAfter(calls);
     await Promise.race([wal.clearRecovering(), died]);
     files.losePower();
-    const again = await open(files, dir, segmentBytes);
+    const again = await openTestWal(files, dir, segmentBytes);
     seen.add(again.recovered.recovering);
     assert.deepEqual(again.recovered.base, base);
     files.die();
@@ -191,13 +206,13 @@ test("quarantining and reformatting a log works on a real disk", async () => {
   const folder = mkdtempSync(join(tmpdir(), "bazaar-aside-"));
   try {
     const path = join(folder, "log");
-    assert.equal(await setAside(new LogDirectory(path)), undefined);
-    await WriteAheadLog.format(new LogDirectory(path), identity, { segmentBytes });
-    assert.equal(await setAside(new LogDirectory(path)), `${path}.set-aside-1`);
+    assert.equal(await quarantineLog(new LogDirectory(path)), undefined);
+    await WriteAheadLog.format(new LogDirectory(path), testIdentity, { segmentBytes });
+    assert.equal(await quarantineLog(new LogDirectory(path)), `${path}.set-aside-1`);
     assert.ok(!existsSync(path));
-    await formatRecovering(new LogDirectory(path), identity, base, { random, segmentBytes });
+    await formatRecovering(new LogDirectory(path), testIdentity, base, { random, segmentBytes });
     assert.ok((await nextIncarnation(new LogDirectory(path))) > wallClockMs);
-    assert.equal(await setAside(new LogDirectory(path)), `${path}.set-aside-2`);
+    assert.equal(await quarantineLog(new LogDirectory(path)), `${path}.set-aside-2`);
     assert.deepEqual(readdirSync(folder).sort(), ["log.set-aside-1", "log.set-aside-2"]);
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -9,8 +9,8 @@
 import type { Random } from "../../lib/random.ts";
 import type { LogBase } from "../raft/log-view.ts";
 import { initialBaseRecord, writeBase } from "./base-record.ts";
-import { formatDirectory, isFormatted, segmentWithGroups } from "./format-record.ts";
-import { highestIncarnation, seedIncarnation } from "./incarnation.ts";
+import { findSegmentWithData, formatDirectory, isFormatted } from "./format-record.ts";
+import { findHighestIncarnation, seedIncarnation } from "./incarnation.ts";
 import { LogDirectory } from "./log-directory.ts";
 import type { WalIdentity } from "./segment-format.ts";
 import { defaultSegmentBytes } from "./segments.ts";
@@ -19,8 +19,9 @@ import { defaultSegmentBytes } from "./segments.ts";
  * Quarantines a log by durably renaming its directory. Returns the new path, or `undefined` if the directory contains
  * no log data.
  */
-export async function setAside(directory: LogDirectory): Promise<string | undefined> {
-  if (!(await isFormatted(directory)) && (await segmentWithGroups(directory)) === undefined) return undefined;
+export async function quarantineLog(directory: LogDirectory): Promise<string | undefined> {
+  if (!(await isFormatted(directory)) && (await findSegmentWithData(directory)) === undefined)
+    return undefined;
   const { name, parent } = directory;
   const aside = `${quarantinePrefix(directory)}${Math.max(0, ...(await usedQuarantineNumbers(directory))) + 1}`;
   await parent.rename(name, aside);
@@ -62,7 +63,7 @@ export async function formatRecovering(
     const kept = (await usedQuarantineNumbers(directory)).map(
       (number) => new LogDirectory(`${directory.path}.set-aside-${number}`, directory.files),
     );
-    await seedIncarnation(directory, await highestIncarnation(kept), wallClockMs, random);
+    await seedIncarnation(directory, await findHighestIncarnation(kept), wallClockMs, random);
     await writeBase(directory, initialBaseRecord(base, undefined));
   };
   await formatDirectory(directory, identity, segmentBytes, { recovering: true, prepare });

@@ -1,3 +1,3 @@
 /** Quotes a string, if necessary, so that a POSIX shell reads it as one word. */
-export const shellWord = (word: string): string =>
+export const quoteForShell = (word: string): string =>
   /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

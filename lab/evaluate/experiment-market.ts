@@ -2,7 +2,7 @@
 import { Market, type MarketOptions } from "../harness/market.ts";
 
 /** The options that all experiments of one `bazaar evaluate` run share. */
-export interface Trial {
+export interface EvaluationOptions {
   /**
    * Whether `--quick` was given. The run then sends few requests: it shows that everything works, but its figures are
    * rough.
@@ -19,15 +19,19 @@ const ampleStock = 50_000_000;
  * Generates the names and topics of the experiments' items. The items alternate between two topics, so that a search
  * finds half of them.
  */
-export function trialItems(count: number): readonly { readonly name: string; readonly topic: string }[] {
+export function experimentItems(count: number): readonly { readonly name: string; readonly topic: string }[] {
   return Array.from({ length: count }, (_, i) => ({
     name: `Item ${i + 1}`,
     topic: i % 2 === 0 ? "even" : "odd",
   }));
 }
 
-export function trialMarket(itemCount: number, options: MarketOptions = {}): MarketOptions {
-  const items = trialItems(itemCount).map((item) => ({ ...item, priceMinor: 100, quantity: ampleStock }));
+export function experimentMarketOptions(itemCount: number, options: MarketOptions = {}): MarketOptions {
+  const items = experimentItems(itemCount).map((item) => ({
+    ...item,
+    priceMinor: 100,
+    quantity: ampleStock,
+  }));
   return { definition: { name: "evaluation", resource, items }, ...options };
 }
 
@@ -39,7 +43,7 @@ export const topicPath = (topic: string): string => `/${resource}?topic=${encode
  */
 export async function withMarkets<Result, Name extends string>(
   options: Readonly<Record<Name, MarketOptions>>,
-  { quick, signal }: Trial,
+  { quick, signal }: EvaluationOptions,
   use: (markets: Readonly<Record<Name, Market>>) => Promise<Result>,
 ): Promise<Result> {
   const started: Market[] = [];
@@ -65,7 +69,7 @@ export async function withMarkets<Result, Name extends string>(
  * the same machine load.
  */
 export type MarketPair = Readonly<Record<"cached" | "uncached", Market>>;
-export const caches = ["cached", "uncached"] as const;
+export const cacheVariants = ["cached", "uncached"] as const;
 export const cacheLegend = {
   cached: { name: "cache on", tone: "first" },
   uncached: { name: "cache off", tone: "second" },

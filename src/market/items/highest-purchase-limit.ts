@@ -1,4 +1,4 @@
-interface Limits {
+interface PurchaseLimits {
   readonly maxPerOrder?: number | undefined;
   readonly maxPerCustomer?: number | undefined;
 }
@@ -7,7 +7,7 @@ interface Limits {
  * Returns the highest purchase limit among these items, taking each item's stricter one of `maxPerOrder` and
  * `maxPerCustomer`. Returns undefined if no item has a limit.
  */
-export function greatestLimit(items: readonly Limits[]): number | undefined {
+export function highestPurchaseLimit(items: readonly PurchaseLimits[]): number | undefined {
   let greatest = 0;
   for (const { maxPerOrder = Number.POSITIVE_INFINITY, maxPerCustomer = Number.POSITIVE_INFINITY } of items) {
     const limit = Math.min(maxPerOrder, maxPerCustomer);
