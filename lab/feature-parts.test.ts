@@ -11,7 +11,7 @@ test("every folder in lab/features is named after a feature in src/app/features.
   );
 });
 
-test("loadParts skips features that lack the requested file, and throws if a file lacks the export named after it", async () => {
+test("loadFeatureParts skips features that lack the requested file, and throws if a file lacks the export named after it", async () => {
   assert.deepEqual(await loadFeatureParts("absent.ts"), []);
   await assert.rejects(
     loadFeatureParts("random-holds.test-support.ts"),

@@ -171,7 +171,7 @@ export interface Recording {
 /** The `reason` of a refusal for insufficient stock. */
 export const insufficientStockReason = "insufficient-stock";
 
-/** The `reason` of a refusal because of `MarketRules.maxQuantity` or `maxPerOrder`. */
+/** The `reason` of a refusal because of `MarketLimits.maxQuantity` or `maxPerOrder`. */
 export const quantityExceededReason = "max-quantity-exceeded";
 
 /** The `reason` of a refusal because of a line's price limit. */

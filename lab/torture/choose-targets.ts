@@ -9,7 +9,7 @@ import { type FaultTarget, type Role, rolesOfTarget } from "./fault-kinds.ts";
 
 /** Thrown when a fault cannot be injected because no suitable process is available. The fault is then skipped. */
 export class NoFaultTarget extends Error {
-  override readonly name = "NoTarget";
+  override readonly name = "NoFaultTarget";
 }
 
 /**

@@ -38,7 +38,7 @@ function countDifferingBits(a: Buffer, b: Buffer): number {
   return bits;
 }
 
-test("logFiles lists a preallocated empty segment, and segmentsOf leaves it out", (t) => {
+test("logFiles lists a preallocated empty segment, and readUsedSegments leaves it out", (t) => {
   const directory = createReplicaDirectory(t);
   assert.deepEqual([logFiles(directory).length, readUsedSegments(directory).length], [3, 2]);
 });

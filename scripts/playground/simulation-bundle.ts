@@ -53,15 +53,15 @@ function generateFeaturePartsModule(file: string): string {
     .filter(({ path }) => existsSync(join(root, path)));
   return `${parts.map(({ path }, i) => `import { ${basename(file, ".ts")} as part${i} } from "${path}";`).join("\n")}
     const parts = { ${parts.map(({ feature }, i) => `"${feature}": [part${i}]`).join(", ")} };
-    export const loadParts = (_, features = Object.keys(parts).sort()) => features.flatMap((name) => parts[name] ?? []);`;
+    export const loadFeatureParts = (_, features = Object.keys(parts).sort()) => features.flatMap((name) => parts[name] ?? []);`;
 }
 
 const featurePartsPlugin: Plugin = {
   name: "feature-parts",
   setup(bundler): void {
     bundler.onResolve({ filter: /\/feature-parts\.ts$/ }, ({ importer }) => {
-      const [, file] = /loadParts<\w+>\(\s*"(.+?)"/.exec(readFileSync(importer, "utf8")) ?? [];
-      return { path: present(file, `the call of loadParts in ${importer}`), namespace: "parts" };
+      const [, file] = /loadFeatureParts<\w+>\(\s*"(.+?)"/.exec(readFileSync(importer, "utf8")) ?? [];
+      return { path: present(file, `the call of loadFeatureParts in ${importer}`), namespace: "parts" };
     });
     bundler.onLoad({ filter: /./, namespace: "parts" }, ({ path }) => ({
       contents: generateFeaturePartsModule(path),

@@ -7,7 +7,7 @@ import { registerHooks } from "node:module";
 /**
  * The place in the order code where the bug is inserted. The pattern matches both the sources and the built bundles.
  */
-const injectionPoint = /if \(side === "buy"\)\s+countLines\(/;
+const injectionPoint = /if \(side === "buy"\)\s+countPurchases\(/;
 const injectedCode = 'if (arguments[1].reference === "poison") throw new TypeError("a planted bug"); $&';
 
 registerHooks({

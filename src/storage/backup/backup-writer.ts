@@ -33,7 +33,7 @@ export interface BackupOutput {
  * damaged: the caller should copy another snapshot.
  */
 export class RowsFromOtherSnapshot extends Error {
-  override readonly name = "RowsOfOtherState";
+  override readonly name = "RowsFromOtherSnapshot";
 }
 
 const zeroPerTable: CopyProgress = { orders: 0, cancellations: 0, journal: 0, answers: 0 };

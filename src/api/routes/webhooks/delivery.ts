@@ -3,7 +3,7 @@
  * receiver may get a change twice, but never misses an earlier one.
  *
  * A change may wait for hours, and its customer may be erased meanwhile. So a change that names a customer is sent only
- * if it was read within the last `changeLimits.freshMs`, and the reply to an erasure is delayed by the same time.
+ * if it was read within the last `changeFeedLimits.freshMs`, and the reply to an erasure is delayed by the same time.
  */
 
 import { schema } from "../../../app/schema.ts";
