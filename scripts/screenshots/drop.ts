@@ -41,12 +41,15 @@ export const drop: Scene = async (browser, cleanup) => {
   await untilHeading(early, "In your basket");
   await early.mouse.move(0, 0);
 
-  for (let i = 0; i < 150; i++)
-    dataOf(await call(`${marketUrl}/sales/drop/queue`, { token, body: { customer: `buyer-${i}` } }));
+  // Places are counted only now and then, so more buyers join until the market reports a long queue.
+  for (let i = 0, place = 0; place < 50; i++) {
+    const reply = await call(`${marketUrl}/sales/drop/queue`, { token, body: { customer: `buyer-${i}` } });
+    place = Number(dataOf(reply).place ?? 0);
+  }
   await press(late, "Join the queue");
   await late.getByText(/^#\d+$/).waitFor();
   const queue = await late.screenshot();
-  await early.locator(".taken").first().waitFor();
+  await early.locator(".taken").nth(1).waitFor();
   const basket = await early.screenshot();
 
   const sheet = await newPage(browser);
