@@ -7,7 +7,7 @@ import { registerHooks, syncBuiltinESMExports } from "node:module";
 
 const bugsByQuery: Readonly<Record<string, readonly [place: RegExp, replacement: string]>> = {
   // Bug: the front-end's cache ignores invalidations and pushed values.
-  "?stale-cache": [/this\.cache\.(invalidate|changed)\(/g, "void ("],
+  "?stale-cache": [/this\.cache\.(invalidate|applyPushedRows)\(/g, "void ("],
   // Bug: every replica fails to store an order of 100 units. The databases stay equal, so comparing them cannot detect
   // it.
   "?lost-order": [/orders\d*\.add\(\[number/g, "if (arguments[0].lines[0].quantity !== 100) $&"],
