@@ -33,6 +33,21 @@ test('searching the manual for a common term, such as "refund", ranks a heading 
   }
 });
 
+test("a question in everyday words finds its answer among the first three results", () => {
+  for (const [query, expected] of Object.entries({
+    "how long is a cart reserved": "docs/api.md#holding-units",
+    "restock a product": "docs/api.md#adding-and-changing-items",
+    "retry after timeout duplicate order": "docs/api.md#repeating-requests-safely",
+    "what do I do when the port is in use": "docs/troubleshooting.md#the-port-is-in-use",
+    "how can I cancel an order": "docs/reference/requests.md#post-ordersnumbercancel",
+  })) {
+    const best = search(query)
+      .slice(0, 3)
+      .map(({ id }) => id);
+    assert.ok(best.includes(expected), `${query}: ${best.join(", ")}`);
+  }
+});
+
 test("searching for an identifier, such as a flag or metric name, finds its reference section and only sections that contain it", () => {
   for (const [query, expected] of Object.entries({
     "--ignore-archived": "docs/reference/commands.md#up",

@@ -31,12 +31,14 @@ export function createSearch(
   const parts = (text: string): string[] => words(text.replace(/[-_]/g, " "));
   /** Matches the paths of reference and background pages, which rank below the guides. */
   const background = /^(CHANGELOG|CONTRIBUTING|ARCHITECTURE|docs\/(reference|design|course|published))/;
+  /** Matches the filler words of a question. In a heading, they would outweigh the words that name the subject. */
+  const stopWord = /^(a|after|an|and|are|can|do|does|for|how|i|in|is|it|long|my|of|the|to|what|when|why)$/i;
   const index = new Index<Passage>({
     fields: ["page", "topics", "heading", "text"],
     storeFields: ["page", "heading", "text"],
     tokenize: (text) => words(text).flatMap((word) => (/[-_]/.test(word) ? [word, ...parts(word)] : word)),
-    // Strip a final "s", so that a plural matches its singular.
-    processTerm: (word) => word.toLowerCase().replace(/(?<=\w{3})s$/, ""),
+    // Drop filler words. Strip a final "s", so that a plural matches its singular.
+    processTerm: (word) => (stopWord.test(word) ? null : word.toLowerCase().replace(/(?<=\w{3})s$/, "")),
     searchOptions: {
       prefix: (term) => term.length > 1,
       boost: { page: 2, topics: 2, heading: 3 },
